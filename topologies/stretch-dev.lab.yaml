@@ -151,7 +151,7 @@ scenario:
       - { role: fs1, is: online, within: 2m }
     then: { expect: { node: all, is: up, within: 10m } }
     explain: "East keeps the witness lease, so it holds the majority; west members stop their groups."
-    ask: { text: "Which site keeps running, and why?", answer: site(east) }
+    ask: { text: "The link between the sites breaks. Which nodes keep running?", answer: site(east) }
   - name: storage-trouble
     serial:
       - fault: { path: { array: array-a, portal: 0, from: a1 }, do: drop, for: 60s }

@@ -17,8 +17,7 @@ ticket:
     n2 was not a possible owner of the disk of FS1, so the role had nowhere to go. Add it with
     Set-ClusterOwnerNode.
   repair:
-    - { do: own, resource: FS1/data, node: n2 }
-    - { do: online, role: FS1 }
+    - { do: own, resource: FS1/data, node: n2, run: 30s }
   test:
     - name: FS1 serves its files
       expect: { resource: [FS1/server, FS1/data, FS1/fs-name], is: online, within: 2m }

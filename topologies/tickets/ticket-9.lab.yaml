@@ -24,9 +24,7 @@ ticket:
     whose failures would go on moving the role.
   repair:
     - { do: depend, resource: FS1/server, provider: archive, remove: true }
-    - { do: offline, resource: FS1/archive }
-    - { do: delete, resource: FS1/archive }
-    - { do: online, role: FS1 }
+    - { do: delete, resource: FS1/archive, run: 30s }
   test:
     - name: FS1 serves its files
       expect: { resource: [FS1/server, FS1/data, FS1/fs-name], is: online, within: 2m }

@@ -328,7 +328,7 @@ const MODULE: Option<&[u8]> = None;
 /// Opens a lab in the simulator. If it is recorded for a page, health polls are logged too.
 fn open(lab: Lab, seed: u64, is_recorded: bool) -> anyhow::Result<sim::Session> {
     let options = match is_recorded {
-        true => page::recording::sim_options(&lab, seed, base::Timestamp::ZERO),
+        true => page::recording::sim_options(&lab, seed),
         false => Options::new(seed),
     };
     Ok(sim::open(lab, options)?)
@@ -383,7 +383,13 @@ pub(crate) fn play_session(
         recorder.look(world);
         true
     };
-    let report = lab_player::play_watched(session, seed, &mut progress, &mut watch);
+    let report = lab_player::play_shown(
+        session,
+        seed,
+        base::Timestamp::ZERO,
+        &mut progress,
+        &mut watch,
+    );
     let recording = recorder.end(session, report.clone());
     (report, Some(recording))
 }

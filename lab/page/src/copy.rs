@@ -5,41 +5,83 @@ use std::time::Duration;
 
 use base::GroupState;
 use lab_backend::millis::Millis;
-use lab_backend::observation::Observation;
-use lab_file::model::{Action, Claim, ClusterState, Ending, Lab, Selector, SimpleStep, Timing};
+use lab_backend::serving;
+use lab_file::edit::{Document, without_scenario};
+use lab_file::model::{
+    Action, Claim, ClusterState, Ending, Fault, Lab, Mode, Selector, SimpleStep, Start, Timing,
+};
 use lab_file::secrets::redacted;
 use lab_file::write;
-use lab_plan::Names;
-use lab_report::report::{RunReport, Verdict};
+use lab_report::report::{self, Ended, RunReport};
+use lab_session::Session;
 
 /// The comment above the generated expectations, which describe the run's final state.
 const HINT: &str = "  # This is what came of it. Change it to what must be true.\n";
 
-/// Returns the text of the lab file that repeats a run.
+/// Returns the text of the lab file that repeats a run. If it `is_passing`, the run has ended while
+/// the cluster was reacting, so its state is expected only once.
 ///
 /// # Errors
 /// The text of the lab is not YAML.
 pub(crate) fn lab_file(
-    lab: &Lab,
+    session: &Session,
     report: &RunReport,
-    end: &Observation,
-    names: &Names,
+    is_passing: bool,
 ) -> Result<String, String> {
+    let lab = session.lab();
     let original = redacted(&lab.text);
-    let head = lab_file::edit::without_scenario(&original.text)?;
-    let steps = steps(report);
-    let claims = outcome(&|role| is_declared(role, lab, &steps), end, names).into_iter();
-    let steps = write::steps(steps.iter().map(SimpleStep::yaml));
-    let expect = write::steps([write::expect(
-        claims.map(|claim| (claim, Timing::SETTLED)),
-        "role",
-    )]);
-    let scenario = steps + HINT + &expect;
-    // The values of secret variables have been filled into the steps.
-    Ok(format!(
-        "{head}scenario:\n{}",
-        original.masks.hide(&scenario)
-    ))
+    let head = head(lab, &original.text, report)?;
+    let mut steps = steps(report);
+    let is_declared = |role: &str| is_declared(role, lab, &steps);
+    let claims = outcome(&is_declared, session).into_iter();
+    let mode = if is_passing {
+        Mode::Once
+    } else {
+        Mode::Settled
+    };
+    let timing = Timing {
+        mode,
+        ..Timing::SETTLED
+    };
+    let claims = claims.map(|claim| (claim, timing));
+    let expect = write::steps([write::expect(claims, "role")]);
+    let text = |steps: &[SimpleStep]| {
+        let scenario = write::steps(steps.iter().map(SimpleStep::yaml)) + HINT + &expect;
+        // The values of secret variables have been filled into the steps.
+        format!("{head}scenario:\n{}", original.masks.hide(&scenario))
+    };
+    let plain = text(&steps);
+    let is_by_hand = report.steps.iter().any(|it| it.line == 0);
+    if !is_by_hand || lab_file::check("the copy", plain.as_bytes()).lab.is_some() {
+        return Ok(plain);
+    }
+    // The user has named what only the run has created or renamed, or what `check` would refuse.
+    for step in &mut steps {
+        if let SimpleStep::Do(action, _) = step
+            && let Action::Operation(operation) = action
+        {
+            let (operation, via) = (operation.clone(), None);
+            *action = Action::Request { operation, via };
+        }
+    }
+    Ok(text(&steps))
+}
+
+/// Returns the lab file without its steps.
+fn head(lab: &Lab, text: &str, report: &RunReport) -> Result<String, String> {
+    // The user has acted before the cluster had formed.
+    let is_cold = lab.start == Start::Settled
+        && report.began.duration().is_zero()
+        && !report.steps.is_empty();
+    if !is_cold && lab.ticket.is_none() {
+        return without_scenario(text);
+    }
+    let mut document = Document::as_written(text)?;
+    document.remove(&["ticket"]);
+    if is_cold {
+        document.set(&["start"], "cold")?;
+    }
+    without_scenario(&document.text())
 }
 
 /// Returns the faults and actions of a run, with the waits between them and after the last.
@@ -47,14 +89,33 @@ fn steps(report: &RunReport) -> Vec<SimpleStep> {
     let mut steps = Vec::new();
     // The scenario has begun when the cluster had formed, and so will that of the copy.
     let mut now = report.began.duration();
-    for row in report.steps.iter().filter(|row| !row.done.is_empty()) {
+    let rows = Vec::from_iter(report.steps.iter().filter(|row| !row.done.is_empty()));
+    for (place, row) in rows.iter().enumerate() {
+        let next = rows.get(place + 1).map_or(report.elapsed, |it| it.at);
+        let ended = row.ended.as_ref().filter(|it| it.at.0 <= next.0);
+        let ended = ended.and_then(|it| Some((it.at, ending(it, row)?)));
         steps.extend(wait(now, row.at));
-        steps.extend(row.done.iter().map(|step| repeated(step, row.verdict)));
-        let has_waited = !row.verdict.is_problem();
-        now = now.max(if has_waited { row.until } else { row.at }.duration());
+        let own = row.done.iter().cloned();
+        steps.extend(own.map(|step| repeated(step, row, ended.map(|it| it.1))));
+        let waited_until = match ended {
+            Some((at, _)) => at,
+            None if row.verdict.is_problem() => row.at,
+            None => row.until,
+        };
+        now = now.max(waited_until.duration());
     }
     steps.extend(wait(now, report.elapsed));
     steps
+}
+
+/// Returns the end that the copy expects of an operation; `None` if it is not certain.
+fn ending(ended: &Ended, row: &report::Step) -> Option<Ending> {
+    match &ended.error {
+        None => (!row.verdict.is_problem()).then_some(Ending::Succeeds),
+        Some(error) if error.uncertain => None,
+        Some(error) if ended.is_refusal => Some(Ending::Refused(error.code)),
+        Some(error) => Some(Ending::Fails(error.code)),
+    }
 }
 
 fn wait(from: Duration, until: Millis) -> Option<SimpleStep> {
@@ -65,15 +126,17 @@ fn wait(from: Duration, until: Millis) -> Option<SimpleStep> {
 }
 
 /// Returns a step of the run as the copy has it.
-fn repeated(step: &SimpleStep, verdict: Verdict) -> SimpleStep {
-    match step.clone() {
-        // It was refused or interrupted, which must not keep the copy from its expectations.
-        SimpleStep::Do(action, _)
-            if verdict.is_problem() && !matches!(action, Action::Exec { .. }) =>
-        {
-            SimpleStep::Do(action, Ending::Any)
-        }
-        step => step,
+fn repeated(step: SimpleStep, row: &report::Step, ending: Option<Ending>) -> SimpleStep {
+    // A step that was interrupted, or has missed, must not keep the copy from its expectations.
+    match (step, ending, row.verdict.is_problem()) {
+        (step @ SimpleStep::Do(Action::Exec { .. }, _), ..) => step,
+        (SimpleStep::Do(action, _), Some(ending), _) => SimpleStep::Do(action, ending),
+        (SimpleStep::Do(action, _), None, true) => SimpleStep::Do(action, Ending::Any),
+        (SimpleStep::Fault(fault), _, true) => SimpleStep::Fault(Fault {
+            may_miss: true,
+            ..fault
+        }),
+        (step, ..) => step,
     }
 }
 
@@ -87,13 +150,16 @@ fn is_declared(role: &str, lab: &Lab, steps: &[SimpleStep]) -> bool {
 }
 
 /// Returns the claims that describe the end of a run.
-fn outcome(is_declared: &dyn Fn(&str) -> bool, end: &Observation, names: &Names) -> Vec<Claim> {
+fn outcome(is_declared: &dyn Fn(&str) -> bool, session: &Session) -> Vec<Claim> {
+    let (end, names) = (session.observe(), &session.world().plan.names);
     let mut claims = Vec::new();
     for (&group, seen) in &end.groups {
         let name = names.of_group(group);
         let Some(state) = seen.state else { continue };
-        // A pending role has no outcome yet.
-        if state == GroupState::Pending || !is_declared(&name) {
+        // A pending role has no outcome yet, and `is: online` also asks for service.
+        let is_hollow =
+            state == GroupState::Online && serving::group(session.world(), group).is_err();
+        if state == GroupState::Pending || is_hollow || !is_declared(&name) {
             continue;
         }
         let owner = end.owner(group).filter(|_| state == GroupState::Online);
@@ -131,7 +197,7 @@ mod tests {
             lab: text.to_owned(),
             ..crate::RunRequest::default()
         };
-        let copy = run_request.play(&|| true).unwrap().copy;
+        let copy = run_request.play(&|| true).unwrap().copy.unwrap();
         let set = r#"{ do: set, role: "SQL: A", property: FailoverThreshold, value: "3" }"#;
         assert!(copy.contains(set), "{copy}");
         assert!(copy.contains(r#"{ role: "SQL: A", is: "#), "{copy}");

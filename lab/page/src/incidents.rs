@@ -2,7 +2,7 @@
 
 use std::io::Cursor;
 
-use logs::{Options, Reader};
+use logs::{Logs, Options, Reader};
 use serde::{Deserialize, Serialize};
 use why::Report;
 
@@ -35,13 +35,22 @@ impl Request {
     /// # Errors
     /// No file has a row of a log; the text is ready to print.
     pub fn explain(&self) -> Result<Explained, String> {
-        let mut reader = Reader::default();
-        for file in &self.files {
-            let input = file.input()?;
-            let read = reader.read(&input.name, Cursor::new(input.bytes));
-            read.map_err(|why| format!("cannot read {}: {why}", input.name))?;
-        }
-        let mut logs = reader.finish(Options::default());
+        Explained::of(read(&self.files)?)
+    }
+}
+
+pub(crate) fn read(files: &[File]) -> Result<Logs, String> {
+    let mut reader = Reader::default();
+    for file in files {
+        let input = file.input()?;
+        let read = reader.read(&input.name, Cursor::new(input.bytes));
+        read.map_err(|why| format!("cannot read {}: {why}", input.name))?;
+    }
+    Ok(reader.finish(Options::default()))
+}
+
+impl Explained {
+    pub(crate) fn of(mut logs: Logs) -> Result<Self, String> {
         let cluster = why::listed_cluster(&mut logs);
         if logs.is_empty() {
             return Err(why::NOTHING_UNDERSTOOD.to_owned());
@@ -52,7 +61,7 @@ impl Request {
             let outages = incident.outages.iter().map(ToString::to_string);
             (incident.heading(), outages.collect())
         };
-        Ok(Explained {
+        Ok(Self {
             headings: report.incidents.iter().map(heading).collect(),
             overview: report.overview(),
             text: report.to_string(),

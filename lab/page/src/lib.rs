@@ -4,17 +4,19 @@
 //! The same code runs in the program and in the WebAssembly module that pages embed, so both
 //! produce the same JSON. Other crates serve pages and write them to files.
 //!
-//! `manager` replays an administrator's actions, `builder` edits lab files, and `course` and
+//! `history` plays the user's actions, `builder` edits lab files, and `course` and
 //! `shipped` have the lessons and labs. The page itself is in the folder `web`: ES modules on
 //! Preact, with one state in `store.mjs`, and the drawing that `run --svg` runs too (`svg.mjs`).
 
+pub mod act;
 pub mod ask;
 pub mod builder;
-mod clients;
 mod cmdlets;
 mod copy;
 pub mod course;
+mod dropped;
 mod highlights;
+mod history;
 pub mod html;
 pub mod incidents;
 mod length;
@@ -53,6 +55,8 @@ pub enum Route {
     Audit,
     /// An [`incidents::Request`].
     Why,
+    /// Files that are dropped on the page, whatever they are.
+    Open,
     /// A [`manager::Request`].
     Manage,
 }
@@ -66,6 +70,7 @@ impl Route {
             "/api/edit" => Some(Self::Edit),
             "/api/audit" => Some(Self::Audit),
             "/api/why" => Some(Self::Why),
+            "/api/open_files" => Some(Self::Open),
             "/api/manage" => Some(Self::Manage),
             _ => None,
         }
@@ -76,7 +81,7 @@ impl Route {
     pub fn bytes_max(self) -> usize {
         match self {
             Self::Play | Self::Edit | Self::Manage => RUN_REQUEST_BYTES_MAX,
-            Self::Audit | Self::Why => 32 << 20,
+            Self::Audit | Self::Why | Self::Open => 32 << 20,
         }
     }
 
@@ -85,7 +90,10 @@ impl Route {
     #[must_use]
     pub fn answer(self, request: &[u8], is_awaited: &dyn Fn() -> bool) -> Vec<u8> {
         match self {
-            Self::Play => json(RunRequest::read(request).and_then(|it| it.play(is_awaited))),
+            Self::Play => json(
+                self.read(request)
+                    .and_then(|it: RunRequest| it.play(is_awaited)),
+            ),
             Self::Edit => json(
                 self.read(request)
                     .and_then(|it| builder::Request::apply(&it)),
@@ -96,8 +104,9 @@ impl Route {
             ),
             Self::Manage => json(
                 self.read(request)
-                    .and_then(|it| manager::Request::answer(&it)),
+                    .and_then(|it| manager::Request::answer(it, is_awaited)),
             ),
+            Self::Open => json(self.read(request).and_then(dropped::Request::open)),
             Self::Why => json(
                 self.read(request)
                     .and_then(|it| incidents::Request::explain(&it)),

@@ -11,9 +11,9 @@ use serde::{Deserialize, Serialize};
 #[serde(deny_unknown_fields)]
 pub struct Request {
     /// Listings in any format that `looksalive import` reads.
-    files: Vec<File>,
+    pub(crate) files: Vec<File>,
     /// The release, such as `2019`, if the listings do not show it.
-    generation: Option<String>,
+    pub(crate) generation: Option<String>,
 }
 
 #[derive(Debug, Deserialize)]

@@ -3,6 +3,8 @@
 
 use lab_backend::Backend;
 use lab_file::model::Lab;
+use lab_player::workload::AddedClients;
+use lab_report::report::clients::ClientTimeline;
 use lab_session::Session;
 use serde::Serialize;
 
@@ -16,7 +18,10 @@ const PAST_MAX: usize = 1_000;
 
 /// The most recent frames of a running lab.
 #[derive(Clone, Debug)]
-pub struct Reel(Recorder);
+pub struct Reel {
+    recorder: Recorder,
+    clients: AddedClients,
+}
 
 /// The frames that a page has not fetched yet, with the lab's description.
 #[derive(Debug, Serialize)]
@@ -30,36 +35,43 @@ pub struct News {
     /// Milliseconds since the lab began.
     now: f64,
     frames: Vec<Frame>,
+    clients: Vec<ClientTimeline>,
 }
 
 impl Reel {
     /// Returns an empty reel. That of a ticket records only what an administrator can see.
     #[must_use]
     pub fn of(lab: &Lab) -> Self {
-        Self(Recorder::without_end(lab.ticket.is_some()))
+        Self {
+            recorder: Recorder::without_end(lab.ticket.is_some()),
+            clients: AddedClients::default(),
+        }
     }
 
     /// Records the changes in the world since the last call.
     pub fn look(&mut self, world: &dyn Backend) {
-        self.0.look(world);
-        shorten(&mut self.0.frames, FRAMES_MAX);
+        self.recorder.look(world);
+        self.clients.poll(world);
+        shorten(&mut self.recorder.frames, FRAMES_MAX);
     }
 
     /// Returns the frames after a time in milliseconds. The oldest kept frame holds the complete
     /// state, and later frames only changes.
     #[must_use]
     pub fn since(&self, time: f64, session: &Session) -> News {
-        let (lab, world, frames) = (session.lab(), session.world(), &self.0.frames);
-        let mut card = Card::of(lab);
+        let (lab, world, frames) = (session.lab(), session.world(), &self.recorder.frames);
+        let (mut card, mut clients) = (Card::of(lab), self.clients.timelines(world));
         if lab.ticket.is_some() {
             // The file has the cause.
             card.text.clear();
+            clients.iter_mut().for_each(ClientTimeline::hide_causes);
         }
         News {
             lab: card,
             backend: world.info.name,
             generation: world.functional_level().label(),
-            topology: Topology::of(lab, world),
+            topology: Topology::of(lab, world, &self.recorder.former),
+            clients,
             hides_causes: lab.ticket.is_some(),
             now: millis(world.now()),
             frames: frames[frames.partition_point(|it| it.at <= time)..].to_vec(),

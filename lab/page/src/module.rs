@@ -57,6 +57,12 @@ pub extern "C" fn why() {
     answer(Route::Why);
 }
 
+/// Answers the request as [`Route::Open`].
+#[unsafe(no_mangle)]
+pub extern "C" fn open_files() {
+    answer(Route::Open);
+}
+
 /// Answers the request as [`Route::Manage`].
 #[unsafe(no_mangle)]
 pub extern "C" fn manage() {

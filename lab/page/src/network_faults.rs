@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use base::NetworkId;
 use lab_backend::Backend;
-use lab_environment::net::{Networks, Rule, Station, Stations};
+use lab_environment::net::{Networks, Rule, Station, Stations, components};
 use serde::Serialize;
 
 /// The current faults of all networks of a lab.
@@ -13,6 +13,9 @@ pub(crate) struct NetworkFaults {
     /// The sets of machines that can exchange packets; empty if all machines can.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     islands: Vec<Vec<String>>,
+    /// The sides of a partition between nodes: their nodes, and the machines that reach only those.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    sides: Vec<Vec<String>>,
     /// The faults of each affected network.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     networks: BTreeMap<String, NetworkFault>,
@@ -70,7 +73,8 @@ impl NetworkFaults {
         });
         let mut network_faults = Self {
             stopped: stopped.collect(),
-            islands: named(islands(&all, |a, b| networks.exchange(a, b))),
+            islands: named(components(&all, |a, b| networks.exchange(a, b))),
+            sides: named(sides(world, &all)),
             networks: BTreeMap::new(),
             routers: cut_routers(world),
         };
@@ -85,7 +89,7 @@ impl NetworkFaults {
                 unplugged: unplugged
                     .map(|it| names.of_machine(usize::from(it.0)))
                     .collect(),
-                islands: named(islands(&attached, reaches)),
+                islands: named(components(&attached, reaches)),
                 links: cut_links(networks, network, &all)
                     .iter()
                     .map(|ends| ends.each_ref().map(|end| end.iter().map(machine).collect()))
@@ -98,6 +102,16 @@ impl NetworkFaults {
         }
         network_faults
     }
+}
+
+fn sides(world: &dyn Backend, all: &[Station]) -> Vec<Vec<Station>> {
+    let sides = world.networks.sides(world.plan.all());
+    let reaches = |one, side: &Stations| side.iter().any(|it| world.networks.exchange(one, it));
+    let is_on = |one: Station, side: &Stations| {
+        side.contains(one) || sides.iter().all(|it| reaches(one, it) == (it == side))
+    };
+    let machines = |side| all.iter().copied().filter(|it| is_on(*it, side)).collect();
+    sides.iter().map(machines).collect()
 }
 
 fn network_fault(networks: &Networks, network: NetworkId) -> NetworkFault {
@@ -160,26 +174,11 @@ fn cuts_among(
         used.retain(|it| linked(*it).next().is_some());
         let named =
             |part: Vec<NetworkId>| part.iter().map(|it| plan.names.of_network(*it)).collect();
-        let parts: Vec<Vec<String>> = islands(&used, are_joined).into_iter().map(named).collect();
+        let parts: Vec<Vec<String>> = components(&used, are_joined)
+            .into_iter()
+            .map(named)
+            .collect();
         (place, parts)
     });
     parts.filter(|it| !it.1.is_empty()).collect()
-}
-
-/// Returns the connected components of `stations` under `linked`; empty if there is only one.
-fn islands<T: Copy + Ord>(stations: &[T], linked: impl Fn(T, T) -> bool) -> Vec<Vec<T>> {
-    let mut islands: Vec<Vec<T>> = Vec::new();
-    for station in stations {
-        let touches = |island: &Vec<T>| island.iter().any(|it| linked(*it, *station));
-        let (near, far): (Vec<_>, Vec<_>) = islands.into_iter().partition(touches);
-        islands = far;
-        islands.push(near.into_iter().flatten().chain([*station]).collect());
-    }
-    islands.iter_mut().for_each(|it| it.sort_unstable());
-    islands.sort_unstable();
-    if islands.len() > 1 {
-        islands
-    } else {
-        Vec::new()
-    }
 }

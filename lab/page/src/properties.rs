@@ -38,6 +38,12 @@ impl Properties {
         // Read all objects again if a resource is new or a resource type has changed, because
         // resources inherit values from their type.
         let is_new = |key: &&str| key.starts_with("Resource") && !self.objects.contains_key(*key);
+        // A renamed role gives its resources new labels.
+        let is_renamed = |key: &&str| {
+            let object = self.objects.get(*key);
+            object.is_some_and(|it| !self.known.contains_key(&label(plan, it)))
+        };
+        let is_new = |key: &&str| is_new(key) || is_renamed(key);
         let due: Vec<&Object> = if self.objects.len() != count(plan) || touched.iter().any(is_new) {
             self.objects = objects(plan).map(|it| (it.key(), it)).collect();
             self.objects.values().collect()
@@ -115,7 +121,9 @@ impl Source<'_> {
         let key = object.key();
         let shown = object
             .properties(self.release)
-            .filter(|it| it.writable && it.name != "Name" && !object.only_keeps(it.name));
+            .filter(|it| it.writable && !object.only_keeps(it.name))
+            // The other objects are labelled by their present names.
+            .filter(|it| it.name != "Name" || matches!(object, Object::Network { .. }));
         let mut values: Values = shown
             .map(|it| {
                 (

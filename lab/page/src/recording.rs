@@ -8,20 +8,21 @@ use lab_backend::Backend;
 use lab_backend::log::{Entry, What, WorldEvent};
 use lab_backend::words::{self, Event};
 use lab_file::model::{Lab, Level};
+use lab_report::report::clients::ClientTimeline;
 use lab_report::report::{RunReport, StepType};
 use lab_report::story::{Sentence, Story, Topic};
 use lab_session::Session;
 use serde::Serialize;
 
+use crate::act;
 use crate::ask::{self, Ask};
-use crate::clients::{Clients, Service};
 use crate::highlights::{self, Highlight};
 use crate::logged::{News, is_outdated};
 use crate::mechanism::{Polls, Wait};
 use crate::properties::{Properties, Values};
 use crate::scene::{Changes, Scenery};
 use crate::task::Outcome;
-use crate::topology::Topology;
+use crate::topology::{FormerRoles, Topology};
 use crate::{copy, length};
 
 /// Version of the document.
@@ -38,12 +39,12 @@ const GRAIN_MILLIS: f64 = 50.0;
 /// check calls) are logged. Beyond it, polls would be most of the log.
 const POLLED_MAX: u64 = 500_000;
 
-/// Returns the simulator's options for a recorded run, which lasts for its scenario and at least to
-/// `until`. They are the default options, plus tracing of polls within `POLLED_MAX`.
+/// Returns the simulator's options for a recorded run: the default options, plus tracing of polls
+/// within `POLLED_MAX`.
 #[must_use]
-pub fn sim_options(lab: &Lab, seed: u64, until: Timestamp) -> sim::Options {
+pub fn sim_options(lab: &Lab, seed: u64) -> sim::Options {
     let resources: usize = lab.cluster.groups.iter().map(|it| it.resources.len()).sum();
-    let length = length::at_least(lab).max(until.since(Timestamp::ZERO));
+    let length = length::at_least(lab);
     // Expectations may wait for any time, so a short scenario counts as an hour.
     let polled = length.as_secs().max(3_600).saturating_mul(resources as u64);
     sim::Options {
@@ -68,6 +69,8 @@ pub struct Recording {
     pub seed: String,
     /// The machines, networks, disks and groups.
     pub topology: Topology,
+    /// How many frames are left out at the start, because the page has them.
+    pub known: usize,
     /// Every moment with a log event or a change, in order.
     pub frames: Vec<Frame>,
     /// The lines that `looksalive run` prints, without the shortening for a terminal.
@@ -77,7 +80,14 @@ pub struct Recording {
     /// Questions of the lab, with their answers.
     pub asks: Vec<Ask>,
     /// A lab file that repeats this run.
-    pub copy: String,
+    pub copy: Option<String>,
+    /// What the clients have experienced.
+    pub clients: Vec<ClientTimeline>,
+    /// What has come of each of the user's actions.
+    pub outcomes: Vec<act::Outcome>,
+    /// The ticket that is worked on. The frames then have only what an administrator can see.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ticket: Option<admin_api::TicketInfo>,
     /// Steps, failovers and failed checks.
     pub report: RunReport,
     /// The indices of the report's steps that run a shell command.
@@ -158,13 +168,6 @@ pub struct Frame {
     /// The properties of each object whose values have changed.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     properties: BTreeMap<String, Values>,
-    /// The roles whose service to clients has changed.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    served: BTreeMap<String, Service>,
-    /// Whether only `served` has changed. Shared links to the page, in their format version 2,
-    /// refer to frames by number and skip such frames when they count.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    only_served: bool,
     /// Whether the frame ends with a question, whose step begins in the next frame at the same
     /// time.
     #[serde(skip)]
@@ -206,8 +209,6 @@ impl Frame {
         self.events.extend(next.events);
         self.changes.extend(next.changes);
         self.properties.extend(next.properties);
-        self.served.extend(next.served);
-        self.only_served &= next.only_served;
     }
 }
 
@@ -234,40 +235,6 @@ pub struct TimelineLine {
     pub(crate) entry: usize,
 }
 
-impl Recording {
-    fn new(lab: &Lab, world: &dyn Backend, report: RunReport, frames: Vec<Frame>) -> Self {
-        let cut_short = frames.len() >= FRAMES_MAX;
-        Self {
-            version: VERSION,
-            program: version::NUMBER,
-            commit: version::commit(),
-            lab: Card::of(lab),
-            seed: report.seed.to_string(),
-            topology: Topology::of(lab, world),
-            cut_short,
-            summary: highlights::all(&frames, cut_short, world, &report),
-            commands: report
-                .steps
-                .iter()
-                .enumerate()
-                .filter(|(_, row)| row.is_command())
-                .map(|(at, _)| at)
-                .collect(),
-            frames,
-            polls: Polls::all(world),
-            task: None,
-            asks: Vec::new(),
-            copy: String::new(),
-            chapters: lab
-                .scenario
-                .iter()
-                .map(|step| Chapter::of(lab, step))
-                .collect(),
-            report,
-        }
-    }
-}
-
 /// A recorder of frames, for a world that the caller runs.
 #[derive(Clone, Debug, Default)]
 pub struct Recorder {
@@ -280,17 +247,23 @@ pub struct Recorder {
     seen: Option<u64>,
     pub(crate) scenery: Scenery,
     properties: Properties,
-    clients: Clients,
+    pub(crate) former: FormerRoles,
     story: Story,
 }
 
 impl Recorder {
+    pub(crate) fn new(hides_causes: bool) -> Self {
+        Self {
+            hides_causes,
+            ..Self::default()
+        }
+    }
+
     /// Returns a recorder whose frames are handed out while the lab runs.
     pub(crate) fn without_end(hides_causes: bool) -> Self {
         Self {
             is_live: true,
-            hides_causes,
-            ..Self::default()
+            ..Self::new(hides_causes)
         }
     }
 
@@ -311,20 +284,13 @@ impl Recorder {
         if before == self.seen && events.is_empty() {
             return;
         }
-        let (mut changes, stale) = self.scenery.look(world);
+        let mut changes = self.scenery.look(world);
+        self.former.note(world, changes.roles());
         if self.hides_causes {
             changes.hide_causes();
         }
-        let served = self.clients.changes(world, &stale, self.hides_causes);
-        let only_served = events.is_empty() && changes.is_empty();
-        let is_idle = only_served && served.is_empty();
-        // In a recording, property changes alone create no frame, because shared links to the page
-        // refer to its frames by number and must stay valid.
-        if is_idle && !self.is_live {
-            return;
-        }
         let properties = self.properties.changes(world);
-        if is_idle && properties.is_empty() {
+        if events.is_empty() && changes.is_empty() && properties.is_empty() {
             return;
         }
         let at = millis(world.now());
@@ -335,8 +301,6 @@ impl Recorder {
             events,
             changes,
             properties,
-            served,
-            only_served,
             asks,
         };
         let is_coarse = !self.is_live && world.plan.members.len() > FINE_NODES_MAX;
@@ -352,13 +316,55 @@ impl Recorder {
     /// Finishes the recording after the run has ended.
     #[must_use]
     pub fn end(mut self, session: &Session, report: RunReport) -> Recording {
-        let (lab, world) = (session.lab(), session.world());
-        self.look(world);
+        self.look(session.world());
+        let copy =
+            copy::lab_file(session, &report, false).unwrap_or_else(|why| format!("# {why:?}\n"));
         Recording {
-            asks: ask::all(lab, &report, &self.frames),
-            copy: copy::lab_file(lab, &report, &session.observe(), &world.plan.names)
-                .unwrap_or_else(|why| format!("# {why:?}\n")),
-            ..Recording::new(lab, world, report, self.frames)
+            copy: Some(copy),
+            ..self.recording(session, report, 0.0)
+        }
+    }
+
+    /// Returns the recording of a run, for a page that has the frames before the time `since`.
+    pub(crate) fn recording(
+        self,
+        session: &Session,
+        mut report: RunReport,
+        since: f64,
+    ) -> Recording {
+        let (lab, world, mut frames) = (session.lab(), session.world(), self.frames);
+        let cut_short = frames.len() >= FRAMES_MAX;
+        let summary = match self.hides_causes {
+            true => Vec::new(),
+            false => highlights::all(&frames, cut_short, world, &report),
+        };
+        let asks = ask::all(lab, &report, &frames);
+        // A frame that close to the time may have been merged with later ones.
+        let known = frames.partition_point(|it| it.at < since - GRAIN_MILLIS);
+        let commands = report.steps.iter().enumerate();
+        let commands = commands.filter(|(_, row)| row.is_command());
+        let chapters = lab.scenario.iter().map(|step| Chapter::of(lab, step));
+        Recording {
+            version: VERSION,
+            program: version::NUMBER,
+            commit: version::commit(),
+            lab: Card::of(lab),
+            seed: report.seed.to_string(),
+            topology: Topology::of(lab, world, &self.former),
+            cut_short,
+            summary,
+            commands: commands.map(|(at, _)| at).collect(),
+            known,
+            frames: frames.split_off(known),
+            polls: Polls::all(world),
+            task: None,
+            asks,
+            copy: None,
+            clients: std::mem::take(&mut report.clients),
+            outcomes: Vec::new(),
+            ticket: None,
+            chapters: chapters.collect(),
+            report,
         }
     }
 

@@ -3,109 +3,74 @@
 use std::time::Duration;
 
 use base::Timestamp;
-use lab_file::model::{Lab, Seed, StepKind};
-use lab_player::{Act, Acts, play_with};
-use serde::{Deserialize, Serialize};
+use lab_backend::Backend;
+use lab_file::model::{Lab, Seed};
+use serde::Deserialize;
 
+use crate::act::Act;
 use crate::ask;
+use crate::history::KEPT;
 use crate::length::{self, LENGTH_MAX};
 use crate::recording::{self, Recorder, Recording};
 use crate::task::{self, Outcome};
 
-/// Longest run request in bytes: a lab file and its acts (the faults and steps that the user adds).
+/// Longest run request in bytes: a lab file and its actions.
 pub const RUN_REQUEST_BYTES_MAX: usize = 2 << 20;
-/// Most acts in one run request.
-const ACTS_MAX: usize = 100;
-/// The time that a run continues after the last act and a boot, unless `until` is later.
-const AFTER_ACTS: Duration = Duration::from_secs(70);
+/// The most actions of a run, and requests of an action.
+pub(crate) const COUNT_MAX: usize = 500;
 /// The number of world changes between two checks that the client still waits.
 const ASKED_EVERY: u64 = 1_024;
 /// The longest virtual time between two such checks, for runs with few changes.
 const ASKED_AFTER: Duration = Duration::from_secs(10);
 
 /// A page's request to run a lab.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct RunRequest {
     /// The text of a lab file that includes no other file.
     pub lab: String,
-    /// The random seed, which overrides that of the lab file. It is text, because JavaScript rounds
-    /// large numbers.
+    /// The random seed, which overrides that of the lab file and varies a ticket. It is text,
+    /// because JavaScript rounds large numbers.
     pub seed: Option<String>,
-    /// The user's faults and steps in addition to the scenario, in any order.
-    pub acts: Vec<RequestedAct>,
-    /// The earliest end of the run, in milliseconds of virtual time.
-    pub until: f64,
+    /// The user's actions, oldest first.
+    pub acts: Vec<Act>,
     /// The line of a question that sets a task (an exercise that is solved with commands), and the
     /// user's commands for it.
     #[serde(rename = "deed")]
     pub task: Option<(u32, String)>,
-}
-
-/// A fault or step that the user adds to a run.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(default, deny_unknown_fields)]
-pub struct RequestedAct {
-    /// The time, in milliseconds of virtual time.
-    pub at: f64,
-    /// A fault, written as after `fault:` in a lab file.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub fault: Option<String>,
-    /// An operation, written as a step with `do:`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub step: Option<String>,
-    /// A step that a question offers: the line of the question, and the index in its `try` list.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub offer: Option<(u32, usize)>,
-    /// Its sentence in the page's list of actions; it has no effect.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub label: Option<String>,
-    /// Its cmdlet in that list; it has no effect.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub shell: Option<String>,
+    /// The page has the frames before this time, in milliseconds.
+    pub since: f64,
+    /// The earliest end of the run, in milliseconds.
+    pub until: f64,
+    /// Leaves out the lab file that repeats the run, which takes time to check.
+    pub without_copy: bool,
 }
 
 impl RunRequest {
-    /// Parses a run request from JSON.
-    ///
-    /// # Errors
-    /// The request is too long or invalid.
-    pub fn read(bytes: &[u8]) -> Result<Self, String> {
-        if bytes.len() > RUN_REQUEST_BYTES_MAX {
-            return Err(format!(
-                "a request has at most {RUN_REQUEST_BYTES_MAX} bytes"
-            ));
-        }
-        serde_json::from_slice(bytes).map_err(|why| format!("invalid run request: {why}"))
-    }
-
     /// Runs the lab in the simulator and records it, while `is_awaited` returns true.
     ///
     /// # Errors
-    /// The lab file or an act is invalid, or the client has disconnected. The text is ready to
+    /// The lab file or an action is invalid, or the client has disconnected. The text is ready to
     /// print.
     pub fn play(&self, is_awaited: &dyn Fn() -> bool) -> Result<Recording, String> {
-        let (lab, seed, acts) = self.resolve(checked_lab(&self.lab)?)?;
-        let options = recording::sim_options(&lab, seed, acts.until);
-        let mut session = sim::open(lab, options).map_err(|why| why.to_string())?;
-        session.world_mut().stop_while_idle();
-        let mut recorder = Recorder::default();
-        let (mut looks, mut ask_at) = (0_u64, Timestamp::ZERO);
-        let (mut is_left, mut is_too_long) = (false, false);
-        let report = play_with(&mut session, seed, &acts, &mut |world| {
-            recorder.look(world);
-            if looks.is_multiple_of(ASKED_EVERY) || world.now() >= ask_at {
-                is_left |= !is_awaited();
-                ask_at = world.now() + ASKED_AFTER;
-            }
-            looks += 1;
-            is_too_long = world.now() > Timestamp::ZERO + LENGTH_MAX;
-            !is_left && !is_too_long && recorder.has_room()
-        });
-        if is_left {
-            return Err("the client has disconnected".to_owned());
+        self.check_size()?;
+        let watch = &mut Watch::new(is_awaited);
+        if !self.acts.is_empty() {
+            let mut replay = KEPT.play(self, None, watch)?;
+            replay.advance(Some(self.until), watch)?;
+            return replay.into_recording(self);
         }
+        let ((mut session, seed), mut recorder) = (self.open(false)?, Recorder::default());
+        let report = lab_player::play_shown(
+            &mut session,
+            seed,
+            moment(self.until)?,
+            &mut |_| {},
+            &mut |world| watch.look(&mut recorder, world) && recorder.has_room(),
+        );
+        watch.check()?;
         let task = self.task.as_ref().map(|_| Outcome::of(&report, &session));
+        let is_too_long = session.world().now() > Timestamp::ZERO + LENGTH_MAX;
         let recording = recorder.end(&session, report);
         Ok(Recording {
             task,
@@ -114,12 +79,32 @@ impl RunRequest {
         })
     }
 
-    /// Returns the lab with the commands of the task, the seed and the acts.
-    pub(crate) fn resolve(&self, lab: Lab) -> Result<(Lab, u64, Acts), String> {
-        let lab = self.with_task(lab)?;
-        let (seed, acts) = (self.seed(&lab)?, self.acts(&lab)?);
-        length::check(&lab)?;
-        Ok((lab, seed, acts))
+    pub(crate) fn check_size(&self) -> Result<(), String> {
+        let mut counts = self.acts.iter().map(|it| it.requests.len());
+        // A ticket and an own cluster begin with an empty action, which the user does not see.
+        match self.acts.len() > COUNT_MAX + 1 || counts.any(|it| it > COUNT_MAX) {
+            true => Err(format!(
+                "a lab takes at most {COUNT_MAX} actions; start it again"
+            )),
+            false => Ok(()),
+        }
+    }
+
+    /// Returns the lab before its first moment, and the seed. `skips_scenario` is true of a ticket
+    /// that is worked on.
+    pub(crate) fn open(&self, skips_scenario: bool) -> Result<(sim::Session, u64), String> {
+        let lab = self.with_task(checked_lab(&self.lab)?)?;
+        let seed = self.seed(&lab)?;
+        if !skips_scenario || lab.ticket.is_some() {
+            length::check(&lab)?;
+        }
+        let (options, lab) = match skips_scenario {
+            true => (sim::Options::new(seed), lab.varied(seed)?),
+            false => (recording::sim_options(&lab, seed), lab),
+        };
+        let mut session = sim::open(lab, options).map_err(|why| why.to_string())?;
+        session.world_mut().stop_while_idle();
+        Ok((session, seed))
     }
 
     fn with_task(&self, lab: Lab) -> Result<Lab, String> {
@@ -140,58 +125,42 @@ impl RunRequest {
             (None, Some(Seed::Random) | None) => Ok(1),
         }
     }
-
-    fn acts(&self, lab: &Lab) -> Result<Acts, String> {
-        if self.acts.len() > ACTS_MAX {
-            return Err(format!("a run takes at most {ACTS_MAX} acts"));
-        }
-        let acts = self.acts.iter().map(|act| act.read(lab));
-        let mut list: Vec<Act> = acts.collect::<Result<_, String>>()?;
-        list.sort_by_key(|act| act.at);
-        let until = moment(self.until)?;
-        let until = list.last().map_or(until, |last| {
-            until.max(last.at + lab.times.boot + AFTER_ACTS)
-        });
-        Ok(Acts { list, until })
-    }
 }
 
-impl RequestedAct {
-    /// Resolves the act against a lab.
-    ///
-    /// # Errors
-    /// The act is invalid; the text is ready to print.
-    pub fn read(&self, lab: &Lab) -> Result<Act, String> {
-        // An act can name only objects of the lab file, not groups or resources that earlier acts
-        // have created.
-        let known = &[];
-        let at = moment(self.at)?;
-        let (kind, text) = match (&self.fault, &self.step, self.offer) {
-            (Some(words), None, None) => {
-                let mut fault = lab_file::words::Context::of(&lab.text)?.fault(known, words)?;
-                fault.position = lab_file::Position::default();
-                (StepKind::Fault(fault), words)
-            }
-            (None, Some(words), None) => {
-                let action = lab_file::words::Context::of(&lab.text)?.action(known, words)?;
-                (
-                    StepKind::Do(action, lab_file::model::Ending::Accepted),
-                    words,
-                )
-            }
-            (None, None, Some((line, place))) => {
-                let question = ask::question(&lab.scenario, line);
-                let step = question.and_then(|question| question.tries.get(place));
-                let step = step.ok_or("the question does not offer that step")?;
-                return Ok(Act {
-                    at,
-                    step: step.clone(),
-                });
-            }
-            _ => return Err("an act has one of `fault`, `step` and `offer`".to_owned()),
-        };
-        let step = lab_file::model::Step::manual(kind, text);
-        Ok(Act { at, step })
+/// Ends a run that nobody waits for any more, or that has become too long.
+pub(crate) struct Watch<'a> {
+    is_awaited: &'a dyn Fn() -> bool,
+    looks: u64,
+    ask_at: Timestamp,
+    is_left: bool,
+}
+
+impl<'a> Watch<'a> {
+    pub(crate) fn new(is_awaited: &'a dyn Fn() -> bool) -> Self {
+        Self {
+            is_awaited,
+            looks: 0,
+            ask_at: Timestamp::ZERO,
+            is_left: false,
+        }
+    }
+
+    /// Records a change, and returns whether the run goes on.
+    pub(crate) fn look(&mut self, recorder: &mut Recorder, world: &dyn Backend) -> bool {
+        recorder.look(world);
+        if self.looks.is_multiple_of(ASKED_EVERY) || world.now() >= self.ask_at {
+            self.is_left |= !(self.is_awaited)();
+            self.ask_at = world.now() + ASKED_AFTER;
+        }
+        self.looks += 1;
+        !self.is_left && world.now() <= Timestamp::ZERO + LENGTH_MAX
+    }
+
+    pub(crate) fn check(&self) -> Result<(), String> {
+        match self.is_left {
+            true => Err("the client has disconnected".to_owned()),
+            false => Ok(()),
+        }
     }
 }
 
@@ -224,10 +193,10 @@ mod tests {
                    nodes: { n1: { networks: [lan] } }\ncluster: { name: C, address: 10.1.0.100 }\n\
                    scenario:\n  - expect: { cluster: quorate, within: 60s }\n\
                    \x20 - expect: { cluster: quorate, always: true }\n  - run: 5m\n";
-        let broken = RequestedAct {
-            at: 100_000.0,
+        let broken = Act {
+            at: Some(100_000.0),
             fault: Some("{ node: n1, do: power-off }".to_owned()),
-            ..RequestedAct::default()
+            ..Act::default()
         };
         let run_request = RunRequest {
             lab: lab.to_owned(),

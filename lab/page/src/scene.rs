@@ -1,7 +1,8 @@
 //! The scene (the state that the page draws at one moment), and its changes since the previous
 //! moment.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use base::{
     GroupId, GroupState, NodeId, NodeSet, NodeStanding, PaxosTag, QuorumState, ResourceId,
@@ -14,6 +15,7 @@ use lab_environment::net::Rule;
 use lab_environment::{FaultId, RunState};
 use lab_file::model::ReplicaRole;
 use lab_plan::Names;
+use middle::database::Hive;
 use middle::quorum;
 use middle::settings::Settings;
 use serde::Serialize;
@@ -92,6 +94,9 @@ pub struct GroupScene {
     /// Whether one of its resources actually runs on several nodes.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     split_brain: bool,
+    /// Those of several owners on which one of its resources has failed.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    failed_on: Vec<String>,
     /// The state of each resource, as Windows prints it.
     resources: BTreeMap<String, &'static str>,
     /// Of an availability group: the role of each node's replica, with the state of a secondary.
@@ -149,6 +154,12 @@ impl Changes {
             && silences.is_none()
     }
 
+    /// Returns the changed roles, each with the names of its resources.
+    pub(crate) fn roles(&self) -> impl Iterator<Item = (&String, impl Iterator<Item = &String>)> {
+        let all = self.groups.iter();
+        all.filter_map(|(name, it)| Some((name, it.as_ref()?.resources.keys())))
+    }
+
     /// Removes what an administrator cannot see: faults, and why a machine does not answer.
     pub(crate) fn hide_causes(&mut self) {
         self.dead.clear();
@@ -195,6 +206,8 @@ pub(crate) struct Scenery {
     /// database.
     voters: BTreeMap<PaxosTag, (Vec<String>, bool)>,
     cluster: Option<Configuration>,
+    /// The settings of the cluster, with the database that they were read from.
+    settings: Option<(Arc<Hive>, Settings)>,
     heartbeats: Heartbeats,
     logged: Logged,
 }
@@ -243,9 +256,8 @@ impl Scenery {
         }
     }
 
-    /// Returns the changes in the world since the last call, and the groups whose service to
-    /// clients may have changed.
-    pub(crate) fn look(&mut self, world: &dyn Backend) -> (Changes, BTreeSet<GroupId>) {
+    /// Returns the changes in the world since the last call.
+    pub(crate) fn look(&mut self, world: &dyn Backend) -> Changes {
         let mut seen = self.observe(world);
         let lost = forget_lost_owners(world, &mut seen);
         self.logged.complete_groups(&mut seen);
@@ -272,11 +284,21 @@ impl Scenery {
         if is_new {
             self.rules = rules.to_vec();
         }
-        let cluster = Some(Configuration::of(world)).filter(|it| self.cluster.as_ref() != Some(it));
+        // Without a cluster, the last one's settings stand: a node that is out may not know them.
+        if let Some(member) = authority(world)
+            && self
+                .settings
+                .as_ref()
+                .is_none_or(|it| !it.0.has_settings_of(&member.hive))
+        {
+            self.settings = Some((Arc::clone(&member.hive), Settings::read(&member.hive)));
+        }
+        let cluster = Configuration::of(world, self.settings.as_ref().map(|it| &it.1));
+        let cluster = Some(cluster).filter(|it| self.cluster.as_ref() != Some(it));
         if cluster.is_some() {
             self.cluster.clone_from(&cluster);
         }
-        let changes = Changes {
+        Changes {
             cluster,
             silences: self.heartbeats.changes(world),
             nodes: update_and_diff(&mut self.nodes, nodes),
@@ -284,8 +306,7 @@ impl Scenery {
             disks: update_and_diff(&mut self.disks, disks),
             dead: update_and_diff(&mut self.dead, dead),
             network_faults: is_new.then(|| NetworkFaults::of(world)),
-        };
-        (changes, seen.groups.into_keys().collect())
+        }
     }
 
     fn is_new(&mut self, world: &dyn Backend, node: NodeId, seen: &NodeSeen) -> bool {
@@ -422,12 +443,12 @@ fn group_scene(
         .get(&group)
         .map(|it| it.owners)
         .filter(|it| it.len() > 1);
-    let owners = owners.into_iter().flat_map(NodeSet::iter);
-    let mut own = plan
-        .model
-        .of_group(group)
-        .filter_map(|it| seen.resources.get(&it.0));
+    let owners = || owners.into_iter().flat_map(NodeSet::iter);
     let ids = || plan.model.of_group(group).map(|it| it.0);
+    let own = || ids().filter_map(|it| seen.resources.get(&it));
+    let has_failed =
+        |node: &NodeId| own().any(|it| it.on.get(node) == Some(&ResourceState::Failed));
+    let failed_on = owners().filter(has_failed);
     let guest = ids().find_map(|it| world.outside.products().guest(it));
     let is_isolated = |node: &NodeId| {
         let standing = seen.nodes.get(node).map(|it| it.standing);
@@ -443,8 +464,9 @@ fn group_scene(
         unmonitored: isolated_host.is_some(),
         replicas: ids().flat_map(|it| replicas(world, it)).collect(),
         guest: guest.map(|it| it.state().label()),
-        owners: owners.map(|it| plan.names.of_node(it)).collect(),
-        split_brain: own.any(|it| it.running_on.len() > 1),
+        owners: owners().map(|it| plan.names.of_node(it)).collect(),
+        failed_on: failed_on.map(|it| plan.names.of_node(it)).collect(),
+        split_brain: own().any(|it| it.running_on.len() > 1),
         state: seen
             .groups
             .get(&group)

@@ -10,7 +10,7 @@ macro_rules! files {
 
 /// The files by their paths below `topologies`. Those in subfolders are not labs themselves, but
 /// are included by other lab files.
-pub const FILES: [(&str, &str); 43] = files!["":
+pub const FILES: [(&str, &str); 44] = files!["":
     "array-power-loss.lab.yaml",
     "availability-group.lab.yaml",
     "controller-takeover.lab.yaml",
@@ -43,6 +43,7 @@ pub const FILES: [(&str, &str); 43] = files!["":
     "restart-ladder.lab.yaml",
     "rolling-upgrade.lab.yaml",
     "sixteen-nodes.lab.yaml",
+    "split-brain.lab.yaml",
     "storage-spaces-direct.lab.yaml",
     "stretch-dev.lab.yaml",
     "three-node-disk-only.lab.yaml",

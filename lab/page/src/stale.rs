@@ -1,8 +1,8 @@
 //! Finds the groups that the recorder has to look at again.
 //!
 //! Most changes of a lab concern one group, and looking at all of several hundred costs many times
-//! as much as simulating the change. So this compares the inputs of a group's scene and of its
-//! service to clients. An input that those gain has to be added here.
+//! as much as simulating the change. So this compares the inputs of a group's scene.
+//! An input that it gains has to be added here.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use base::{NetworkId, NetworkState, QuorumModel};
+use base::{GroupId, NetworkId, NetworkState, QuorumModel};
 use lab_backend::observation::authority;
 use lab_backend::{Backend, CORE_GROUP};
 use lab_file::model::{EndpointHost, Lab, NetworkRole, Witness};
@@ -90,8 +90,10 @@ struct WitnessPlace {
     networks: Vec<String>,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Clone, Debug, Serialize)]
 struct Group {
+    /// Its number, which a new name leaves as it is.
+    id: u16,
     name: String,
     /// Whether it is the core group.
     core: bool,
@@ -102,7 +104,7 @@ struct Group {
     resources: Vec<Resource>,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Clone, Debug, Serialize)]
 struct Resource {
     name: String,
     /// The resource type, as Windows Server calls it.
@@ -134,23 +136,25 @@ pub(crate) struct Configuration {
 }
 
 impl Configuration {
-    pub(crate) fn of(world: &dyn Backend) -> Self {
+    /// `settings` are those of the cluster database, once a cluster has formed.
+    pub(crate) fn of(world: &dyn Backend, settings: Option<&settings::Settings>) -> Self {
         let (plan, authority) = (&world.plan, authority(world));
         let state = |(id, name): (NetworkId, &String)| {
             let state = authority?.networks.get(&id).copied();
             Some((name.clone(), state.unwrap_or(NetworkState::Up).label()))
         };
         let networks = (0..).map(NetworkId).zip(&plan.names.networks);
+        let settings = settings.unwrap_or(&plan.settings);
+        let is_cleared = |node| world.machine(node).is_some_and(|it| it.evicted);
         Self {
-            members: plan
-                .settings
+            members: settings
                 .nodes
                 .keys()
-                .filter(|it| !world.machine(**it).is_some_and(|it| it.evicted))
+                .filter(|it| authority.is_some() || !is_cleared(**it))
                 .map(|it| plan.names.of_node(*it))
                 .collect(),
             witness: current_witness(plan),
-            disk_only: plan.settings.model == QuorumModel::DiskOnly,
+            disk_only: settings.model == QuorumModel::DiskOnly,
             networks: networks.filter_map(state).collect(),
             pathless: pathless(world),
             copies: crate::replicated::copies(world),
@@ -202,8 +206,7 @@ fn current_witness(plan: &Plan) -> Option<WitnessPlace> {
 
 impl Topology {
     /// Returns the topology of a lab.
-    #[must_use]
-    pub fn of(lab: &Lab, world: &dyn Backend) -> Self {
+    pub(crate) fn of(lab: &Lab, world: &dyn Backend, former: &FormerRoles) -> Self {
         let witness = witness(lab);
         let voting = witness.as_ref().map(|it| it.name.clone());
         let disks = world.plan.names.disks.iter().map(ToString::to_string);
@@ -216,7 +219,7 @@ impl Topology {
             disks: disks.filter(|disk| Some(disk) != voting.as_ref()).collect(),
             witness,
             arrays: lab.storage.iter().map(array).collect(),
-            groups: groups(world),
+            groups: former.with_present(world),
             capacities: capacities(&world.plan),
         }
     }
@@ -312,38 +315,77 @@ fn witness(lab: &Lab) -> Option<WitnessPlace> {
     })
 }
 
-/// Returns the groups that exist now, including those created during the run.
-fn groups(world: &dyn Backend) -> Vec<Group> {
-    let model = &world.plan.model;
-    let resources = |id| {
-        let resources = model.of_group(id);
-        let resources = resources.map(|(_, settings)| Resource {
-            name: settings.name.clone(),
-            r#type: settings.type_name().to_owned(),
-            disk: match settings.parameters {
-                ResourceParameters::PhysicalDisk { disk, .. } => {
-                    Some(world.plan.names.of_disk(disk))
-                }
-                _ => None,
-            },
-            volume: match settings.parameters {
-                ResourceParameters::PhysicalDisk { shared: true, .. } => {
-                    Some(lab_session::description::volume_path(&settings.name))
-                }
-                _ => None,
-            },
+/// Every role and resource that a run has had, by their names, for the moments before their end.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct FormerRoles(BTreeMap<String, Group>);
+
+impl FormerRoles {
+    /// Notes the roles of a frame, each with the names of its resources.
+    pub(crate) fn note<'a>(
+        &mut self,
+        world: &dyn Backend,
+        roles: impl Iterator<Item = (&'a String, impl Iterator<Item = &'a String>)>,
+    ) {
+        for (name, mut resources) in roles {
+            let known = self.0.get(name);
+            if !known.is_some_and(|known| resources.all(|it| known.has(it)))
+                && let Some(new) = world.plan.names.group(name).and_then(|it| group(world, it))
+            {
+                self.0.insert(name.clone(), new.with_former(known));
+            }
+        }
+    }
+
+    /// Returns the present roles in their order, and then the others.
+    fn with_present(&self, world: &dyn Backend) -> Vec<Group> {
+        let mut former = self.0.clone();
+        let present = world.plan.model.groups.keys();
+        let present = present.filter_map(|it| group(world, *it)).map(|it| {
+            let before = former.remove(&it.name);
+            it.with_former(before.as_ref())
         });
-        resources.collect()
-    };
-    let groups = model.groups.iter().map(|(id, settings)| Group {
+        let present = Vec::from_iter(present);
+        present.into_iter().chain(former.into_values()).collect()
+    }
+}
+
+impl Group {
+    fn has(&self, resource: &str) -> bool {
+        self.resources.iter().any(|it| it.name == resource)
+    }
+
+    fn with_former(mut self, former: Option<&Self>) -> Self {
+        let gone = former.into_iter().flat_map(|it| &it.resources);
+        let gone = Vec::from_iter(gone.filter(|it| !self.has(&it.name)).cloned());
+        self.resources.extend(gone);
+        self
+    }
+}
+
+fn group(world: &dyn Backend, id: GroupId) -> Option<Group> {
+    let plan = &world.plan;
+    let (model, settings) = (&plan.model, plan.model.groups.get(&id)?);
+    let resources = model.of_group(id).map(|(_, settings)| Resource {
         name: settings.name.clone(),
-        core: *id == CORE_GROUP,
-        priority: settings.priority.number(),
-        memory: model
-            .of_group(*id)
-            .filter_map(|it| world.plan.memory.get(&it.0))
-            .sum(),
-        resources: resources(*id),
+        r#type: settings.type_name().to_owned(),
+        disk: match settings.parameters {
+            ResourceParameters::PhysicalDisk { disk, .. } => Some(plan.names.of_disk(disk)),
+            _ => None,
+        },
+        volume: match settings.parameters {
+            ResourceParameters::PhysicalDisk {
+                disk, shared: true, ..
+            } => lab_session::description::volume_path(plan, disk),
+            _ => None,
+        },
     });
-    groups.collect()
+    let memory = model.of_group(id).filter_map(|it| plan.memory.get(&it.0));
+    Some(Group {
+        id: id.0,
+        name: settings.name.clone(),
+        core: id == CORE_GROUP,
+        priority: settings.priority.number(),
+        memory: memory.sum(),
+        resources: resources.collect(),
+    })
 }

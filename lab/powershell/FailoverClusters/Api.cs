@@ -442,6 +442,15 @@ internal sealed class LoggedEvent(JsonNode json)
     internal string Provider => (string)Json["provider"];
 }
 
+internal sealed class Loss(JsonNode json)
+{
+    internal JsonNode Json { get; } = json;
+    internal static Loss Read(JsonNode json) => json is null ? null : new(json);
+    internal uint Have => (uint)Json["have"];
+    internal bool IsSurvived => (bool?)Json["is_survived"] ?? false;
+    internal string Node => (string)Json["node"];
+}
+
 internal enum MachineState
 {
     Off,
@@ -1525,6 +1534,7 @@ internal sealed class Status(JsonNode json)
     internal IReadOnlyList<GroupStatus> Groups => Wire.List(Json["groups"], it0 => Api.GroupStatus.Read(it0));
     internal IReadOnlyList<DiskStatus> Disks => Wire.List(Json["disks"], it0 => Api.DiskStatus.Read(it0));
     internal IReadOnlyList<string> Faults => Wire.List(Json["faults"], it0 => (string)it0);
+    internal IReadOnlyList<Loss> Losses => Wire.List(Json["losses"], it0 => Api.Loss.Read(it0));
     internal IReadOnlyList<MachineStatus> Machines => Wire.List(Json["machines"], it0 => Api.MachineStatus.Read(it0));
     internal IReadOnlyList<PortStatus> Ports => Wire.List(Json["ports"], it0 => Api.PortStatus.Read(it0));
     internal Voters Voters => Api.Voters.Read(Json["voters"]);

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
 use admin_api::status::{
-    self, AdapterStatus, DiskStatus, GroupStatus, MachineStatus, NodeStatus, ResourceStatus,
+    self, AdapterStatus, DiskStatus, GroupStatus, Loss, MachineStatus, NodeStatus, ResourceStatus,
     Voters, Votes, WitnessStatus,
 };
 use admin_api::{GroupState, MachineState, NodeState, Status};
@@ -25,7 +25,7 @@ pub fn of(session: &Session) -> Status {
     let seen = session.observe();
     let world = session.world();
     let plan = &world.plan;
-    let quorate = seen.quorate();
+    let (quorate, witness) = (seen.quorate(), witness(world, &seen));
     Status {
         version: status::VERSION,
         lab: plan.lab.clone(),
@@ -38,7 +38,8 @@ pub fn of(session: &Session) -> Status {
         regrouping: is_regrouping(world),
         votes: votes(&seen, quorate),
         voters: voters(world, quorate),
-        witness: witness(world, &seen),
+        losses: losses(world, quorate, witness.as_ref()).unwrap_or_default(),
+        witness,
         nodes: plan
             .members
             .iter()
@@ -90,6 +91,28 @@ fn voters(world: &dyn Backend, quorate: NodeSet) -> Option<Voters> {
         nodes: nodes.map(|node| names.of_node(node)).collect(),
         witness: votes::witness_votes(&settings),
     })
+}
+
+/// Counts the votes after the loss of each member, and of a working witness.
+fn losses(
+    world: &dyn Backend,
+    quorate: NodeSet,
+    witness: Option<&WitnessStatus>,
+) -> Option<Vec<Loss>> {
+    let snapshot = world.snapshot(quorate.first()?)?;
+    let configuration = votes::Configuration::of(&Settings::read(&snapshot.hive));
+    let has_witness = witness.is_some_and(|it| it.holder.is_some());
+    let loss = |node: Option<NodeId>| {
+        let rest = node.map_or(quorate, |it| quorate.without(it));
+        let tally = configuration.tally(rest, has_witness && node.is_some() && !rest.is_empty());
+        Loss {
+            node: node.map(|it| world.plan.names.of_node(it)),
+            have: tally.have,
+            is_survived: tally.has_quorum(),
+        }
+    };
+    let lost = quorate.iter().map(Some).chain(has_witness.then_some(None));
+    Some(lost.map(loss).collect())
 }
 
 /// Returns the witness resource and the node that holds it; `None` if the cluster has none.

@@ -15,7 +15,7 @@ use serde::Serialize;
 use sim::Options;
 
 use super::csv;
-use super::hand_in::{self, Class, Given, HandIn, Help, folded};
+use super::hand_in::{self, Class, Done, Given, HandIn, Help, folded};
 use crate::arguments::variables::Variables;
 use crate::terminal::exit::Exit;
 use crate::terminal::format::Format;
@@ -41,7 +41,7 @@ pub(super) struct Grade {
 }
 
 /// A row of the sheet.
-#[derive(Debug, Serialize)]
+#[derive(Debug, PartialEq, Serialize)]
 struct Row {
     name: String,
     lesson: String,
@@ -65,13 +65,19 @@ impl Grade {
         };
         let lessons = course::labs()
             .chain(page::shipped::labs(&page::shipped::TICKETS))
+            .chain(page::shipped::labs(&page::shipped::FILES))
             .collect();
         let (labs, mut rows) = (Labs { own, lessons }, Vec::new());
+        let mut left_out = 0;
         for path in &self.answers {
             if let Err(why) = grade(path, &labs, &mut rows) {
-                output::error(&format!("cannot grade {}: {why:#}", path.display()));
-                return Ok(Exit::Usage);
+                let path = path.display();
+                output::error(&format!("cannot grade {path}: {why:#}; it is left out"));
+                left_out += 1;
             }
+        }
+        if left_out == self.answers.len() {
+            return Ok(Exit::Usage);
         }
         output::print(&match self.format {
             Format::Json => serde_json::to_string_pretty(&rows)? + "\n",
@@ -108,6 +114,17 @@ fn grade(path: &Path, labs: &Labs, rows: &mut Vec<Row>) -> anyhow::Result<()> {
             student.doubt_after_failure(&report.steps);
         }
         student.unused().for_each(|it| left_out(&it));
+        let own = &student.rows;
+        if own.is_empty() {
+            continue;
+        }
+        if rows.windows(own.len()).any(|it| it == own) {
+            let (name, lab) = (student.name.escape_debug(), &student.lab.name);
+            left_out(&format!(
+                "{name} has handed in the same for {lab} before; it counts once"
+            ));
+            continue;
+        }
         output::error_text(&student.score());
         rows.extend(student.rows);
     }
@@ -156,7 +173,11 @@ impl Labs {
     fn find(&self, hand_in: &HandIn) -> anyhow::Result<(&Lab, u64)> {
         let wanted = &hand_in.lab;
         let mut all = self.own.iter().chain(&self.lessons);
-        let numbered = || self.lessons.get(number(wanted)?.checked_sub(1)?);
+        let course = self
+            .lessons
+            .get(..course::LESSONS.len())
+            .unwrap_or_default();
+        let numbered = || course.get(number(wanted)?.checked_sub(1)?);
         let lab = all.find(|it| it.name.eq_ignore_ascii_case(wanted));
         let lab = lab.or_else(numbered).with_context(|| {
             format!("no lesson and no --lab is called {wanted:?}; `looksalive lessons` lists them")
@@ -188,7 +209,7 @@ struct Student<'a> {
     seed: u64,
     /// Answers whose question has not been asked yet.
     left: Vec<Given>,
-    history: Vec<page::manager::Action>,
+    history: Vec<Done>,
     help: Help,
     /// The questions that were asked and are not graded yet. For a task, which is answered with
     /// commands, the entry also has the outcome of those commands.
@@ -240,12 +261,16 @@ impl<'a> Student<'a> {
         }
     }
 
-    /// Replays the student's actions, and adds one row with the result of the ticket's test.
+    /// Replays the student's actions, and adds one row with the result of the ticket's test. A
+    /// ticket that was only opened has none.
     fn grade_ticket(&mut self) {
+        let has_had_help = self.help.hints > Some(0) || self.help.revealed == Some(true);
+        if self.history.is_empty() && !has_had_help {
+            return;
+        }
         let given = Vec::from_iter(self.history.iter().map(|it| it.text.as_str())).join("; ");
-        let grade = u32::try_from(self.seed)
-            .map_err(|why| why.to_string())
-            .and_then(|seed| page::manager::grade(&self.lab.text, seed, self.history.clone()));
+        let acts = self.history.iter().map(|it| it.act.clone()).collect();
+        let grade = page::manager::grade(&self.lab.text, self.seed, acts);
         self.rows.push(Row {
             name: self.name.clone(),
             lesson: self.lab.name.clone(),
@@ -356,6 +381,10 @@ fn sheet(rows: &[Row]) -> String {
             revealed.unwrap_or_default(),
         ];
         text.push_str(&csv::line(&cells));
+    }
+    // Without a byte order mark, Excel reads the file in the computer's code page.
+    if !text.is_ascii() {
+        text.insert(0, '\u{feff}');
     }
     text
 }

@@ -1,7 +1,8 @@
 //! Reads the answers that a class hands in: the JSON that the lessons' web page saves, or a CSV
 //! table with a row for each answer.
 
-use std::fs;
+use std::fs::File;
+use std::io::Read;
 use std::path::Path;
 
 use anyhow::{Context, bail, ensure};
@@ -10,8 +11,10 @@ use tables::{Header, Row};
 
 use super::csv;
 
-/// Version 2 adds `history`, and version 3 `hints` and `revealed`. Only tickets have them.
-const VERSION: u32 = 3;
+/// Version 2 adds `history`, version 3 `hints` and `revealed`, and version 4 the time `at` of an
+/// action. Only tickets have them.
+const VERSION: u32 = 4;
+const BYTES_MAX: u64 = 16 << 20;
 const COLUMNS: [&str; 4] = ["name", "lesson", "question", "given"];
 /// The most lines with an unclosed quote that are skipped; each costs a parse of the whole table.
 const OPEN_QUOTES_MAX: usize = 20;
@@ -35,13 +38,23 @@ pub(super) struct HandIn {
     pub(super) answers: Vec<Given>,
     /// The student's actions in a ticket.
     #[serde(default)]
-    pub(super) history: Vec<page::manager::Action>,
+    pub(super) history: Vec<Done>,
     #[serde(flatten)]
     pub(super) help: Help,
 }
 
+/// An action of a student.
+#[derive(Debug, Deserialize)]
+pub(super) struct Done {
+    /// Its cmdlet.
+    #[serde(default)]
+    pub(super) text: String,
+    #[serde(flatten)]
+    pub(super) act: page::act::Act,
+}
+
 /// The help that a student has had with a ticket; unknown before version 3.
-#[derive(Clone, Copy, Debug, Default, Deserialize, Serialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Deserialize, Serialize)]
 pub(super) struct Help {
     /// The number of hints that were shown.
     pub(super) hints: Option<u32>,
@@ -62,13 +75,16 @@ pub(super) struct Given {
 
 /// Reads a file of answers.
 pub(super) fn read(path: &Path) -> anyhow::Result<Class> {
-    let (source, problem) = lab_file::read("", &fs::read(path)?);
-    if let Some(problem) = problem {
-        let line = source.position(problem.span.start).line;
-        let hint = problem.hint.unwrap_or_default();
-        bail!("line {line}: {}; {hint}", problem.message);
-    }
-    let text = source.text();
+    let mut bytes = Vec::new();
+    File::open(path)?
+        .take(BYTES_MAX + 1)
+        .read_to_end(&mut bytes)?;
+    let limit = BYTES_MAX >> 20;
+    ensure!(
+        bytes.len() as u64 <= BYTES_MAX,
+        "it has more than {limit} MiB"
+    );
+    let text = &*encoding::decode(&bytes).map_err(anyhow::Error::msg)?;
     let all: serde_json::Result<Vec<HandIn>> = match text.trim_start().chars().next() {
         Some('[') => serde_json::from_str(text),
         Some('{') => serde_json::from_str(text).map(|one| vec![one]),
@@ -77,6 +93,8 @@ pub(super) fn read(path: &Path) -> anyhow::Result<Class> {
     let all = all.context("it is not a file that a page has saved with \"Hand in answers\"")?;
     let is_known = all.iter().all(|it| (1..=VERSION).contains(&it.version));
     ensure!(is_known, "it is of a newer version than this program");
+    let is_named = all.iter().all(|it| !it.name.trim().is_empty());
+    ensure!(is_named, "it has no student's name");
     Ok(Class {
         hand_ins: all,
         problems: Vec::new(),
@@ -154,7 +172,7 @@ fn of_row(line: usize, header: &Header<'_>, cells: &[String]) -> anyhow::Result<
     );
     let cell = |name: &str| {
         let cell = cells.get(header.column(name)?);
-        cell.filter(|it| !it.is_empty()).cloned()
+        cell.filter(|it| !it.trim().is_empty()).cloned()
     };
     let needed = |name| cell(name).with_context(|| format!("line {line} has no {name}"));
     Ok(HandIn {

@@ -19,7 +19,6 @@ use anyhow::Context;
 use base::Timestamp;
 use clap::Args;
 use lab_file::model::Lab;
-use lab_player::Acts;
 use sim::swarm::plan;
 use stepper::Stepper;
 use tape::Tape;
@@ -175,7 +174,7 @@ impl Replay {
     fn run_of(&self, lab: Option<Lab>) -> anyhow::Result<Run> {
         if let (Some(lab), None) = (&lab, self.length) {
             let seed = run::seed(lab, self.seed);
-            return Ok(Run::Scenario(Box::new(lab.clone()), seed, Acts::default()));
+            return Ok(Run::Scenario(Box::new(lab.clone()), seed, Vec::new()));
         }
         let seed = self
             .seed

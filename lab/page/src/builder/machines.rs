@@ -14,7 +14,7 @@ impl Draft {
             None => word == name || word == "all",
         };
         let is_member = |name: &String| {
-            let kind = self.0.get(&["nodes", name, "kind"]);
+            let kind = self.inherited(name, "kind").pop();
             let is_listed = listed.is_empty() || listed.iter().any(|it| matches(it, name));
             is_listed && kind.is_none_or(|it| it == "member")
         };
@@ -26,16 +26,27 @@ impl Draft {
     }
 
     pub(super) fn networks_of(&self, node: &str) -> Vec<String> {
-        let own = ["nodes", node, "networks"];
-        let base = match self.0.has(&own) {
-            true => self.0.names(&own),
-            false => self.0.names(&["defaults", "networks"]),
-        };
+        let base = self.inherited(node, "networks");
         [base, self.0.names(&["nodes", node, "+networks"])].concat()
     }
 
     pub(super) fn site_of(&self, kind: Kind, name: &str) -> Option<String> {
-        self.0.get(&kind.path(name, &["site"]))
+        match kind {
+            Kind::Node => self.inherited(name, "site").pop(),
+            _ => self.0.get(&kind.path(name, &["site"])),
+        }
+    }
+
+    /// Returns a setting of a node: its own, or else that of its profile, or else the default.
+    fn inherited(&self, node: &str, key: &str) -> Vec<String> {
+        let profile = self.0.get(&["nodes", node, "profile"]).unwrap_or_default();
+        let layers: [&[&str]; 3] = [
+            &["nodes", node, key],
+            &["profiles", &profile, key],
+            &["defaults", key],
+        ];
+        let found = layers.into_iter().find(|it| self.0.has(it));
+        found.map(|it| self.0.names(it)).unwrap_or_default()
     }
 
     pub(super) fn serves_clients(&self, network: &str) -> bool {

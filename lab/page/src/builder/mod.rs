@@ -147,8 +147,16 @@ impl Request {
             return Ok(before);
         };
         let mut draft = Draft(Document::parse(&before.lab)?);
+        let has_variables = draft.0.fill_variables();
+        if has_variables && let Some(after) = before.with_variables(&draft, change) {
+            return Ok(after);
+        }
+        let note = has_variables.then_some("The variables were replaced by their values.");
         draft.change(change)?;
-        let after = Edited::of(draft.0.text());
+        let after = Edited {
+            note,
+            ..Edited::of(draft.0.text())
+        };
         if after.valid || !before.valid || draft.members().is_empty() {
             return Ok(after);
         }
@@ -163,9 +171,21 @@ impl Request {
 }
 
 impl Edited {
+    /// Makes a change and keeps the variables, unless they name objects or the lab breaks.
+    fn with_variables(&self, filled: &Draft, change: &Change) -> Option<Self> {
+        let mut draft = Draft(Document::parse(&self.lab).ok()?);
+        let names = |it: &Draft| Vec::from_iter(it.objects().into_iter().map(|it| it.name));
+        (names(&draft) == names(filled)).then_some(())?;
+        draft.change(change).ok()?;
+        Some(Self::of(draft.0.text())).filter(|it| it.valid)
+    }
+
     fn of(lab: String) -> Self {
         let checked = lab_file::check("the lab", lab.as_bytes());
-        let draft = Document::parse(&lab).map(Draft);
+        let draft = Document::parse(&lab).map(|mut it| {
+            it.fill_variables();
+            Draft(it)
+        });
         Self {
             valid: checked.is_good(),
             diagnostics: diagnostics(&checked),

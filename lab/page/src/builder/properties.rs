@@ -52,7 +52,7 @@ const PROPERTIES: [(Kind, &str, Takes); 16] = [
 #[derive(Debug, Serialize)]
 pub(super) struct Object {
     kind: Kind,
-    name: String,
+    pub(super) name: String,
     site: Option<String>,
     properties: Vec<Property>,
 }

@@ -14,7 +14,7 @@ fn play(lab: &str) -> page::Recording {
 
 /// Returns why the copy of a lab's run does not end as the run did.
 fn difference(lab: &str) -> Option<String> {
-    let copy = play(lab).copy;
+    let copy = play(lab).copy.unwrap();
     let report = play(&copy).report;
     let step = report.steps.iter().find(|it| it.verdict.is_problem())?;
     Some(format!("{}: {}: {:?}", report.lab, step.text, step.detail))
@@ -55,7 +55,7 @@ scenario:
   - { do: offline, resource: web/ip }
 ";
     assert_eq!(difference(lab), None);
-    let copy = play(lab).copy;
+    let copy = play(lab).copy.unwrap();
     assert!(copy.contains("{ role: web, is: offline }"), "{copy}");
     assert!(
         copy.contains("{ node: n2, do: power-off }") && !copy.contains("hunter2"),
@@ -83,7 +83,7 @@ scenario:
   - { do: delete, role: app }
 ";
     assert_eq!(difference(lab), None);
-    let copy = play(lab).copy;
+    let copy = play(lab).copy.unwrap();
     let (_, steps) = copy.split_once("scenario:").unwrap();
     for random in ["any ", "minority", "shape"] {
         assert!(!steps.contains(random), "{steps}");

@@ -1,7 +1,8 @@
 //! What the page's console asks of a simulated lab.
 
 use admin_api::{GroupState, GuestState, Kind, Response, Snapshot, TicketGrade};
-use page::manager::{Action, Request};
+use page::act::Act;
+use page::manager::Request;
 use page::shipped::{FILES, TICKETS, labs};
 use serde_json::{Value as Json, json};
 
@@ -24,15 +25,19 @@ impl Managed {
 
     /// Sends a request, and returns why it has failed, if it has.
     pub(crate) fn send(&mut self, request: Json) -> Option<String> {
-        self.0.history.push(Action {
+        self.0.history.push(Act {
             requests: vec![serde_json::from_value(request).unwrap()],
-            ..Action::default()
+            ..Act::default()
         });
-        match self.0.answer().unwrap().outcomes.pop()? {
-            Response::Refused { refusal } => Some(refusal.reason),
-            Response::Snapshot { failure, .. } => Some(failure?.reason),
-            _ => None,
-        }
+        Some(self.recording().outcomes.pop()?.error?.reason)
+    }
+
+    pub(crate) fn recording(&self) -> page::Recording {
+        let request = Request {
+            since: Some(0.0),
+            ..self.0.clone()
+        };
+        request.answer(&|| true).unwrap().recording.unwrap()
     }
 
     pub(crate) fn attempt(&mut self, operation: Json) -> Option<String> {
@@ -58,9 +63,9 @@ impl Managed {
     }
 
     pub(crate) fn wait(&mut self, seconds: u16) {
-        self.0.history.push(Action {
+        self.0.history.push(Act {
             seconds,
-            ..Action::default()
+            ..Act::default()
         });
     }
 
@@ -69,7 +74,7 @@ impl Managed {
             queries: vec![query],
             ..self.0.clone()
         };
-        request.answer().unwrap().responses.remove(0)
+        request.answer(&|| true).unwrap().responses.remove(0)
     }
 
     pub(crate) fn snapshot(&self) -> Snapshot {
@@ -208,12 +213,19 @@ fn a_new_virtual_machine_has_a_guest_that_migrates_live_and_needs_its_memory() {
     );
     let after = guest(&lab);
     assert!(after.0 != before.0 && after.1 == (GuestState::Running, 1));
-    let discard = json!({ "do": "discard-saved-state", "resource": "small/vm" });
-    assert!(lab.send(discard.clone()).is_some());
+    let discard = admin_api::Request::DiscardSavedState {
+        resource: "small/vm".to_owned(),
+    };
+    assert!(matches!(lab.ask(discard.clone()), Response::Refused { .. }));
     lab.operate(json!({ "action": "offline-group", "group": "small" }));
-    assert_eq!(lab.send(discard), None);
-    lab.operate(json!({ "action": "online-group", "group": "small" }));
-    assert_eq!(guest(&lab).1, (GuestState::Running, 2));
+    assert_eq!(guest(&lab).1, (GuestState::Saved, 1));
+    let mut request = lab.0.clone();
+    request.queries = vec![discard, admin_api::Request::Snapshot];
+    let responses = json!(request.answer(&|| true).unwrap().responses);
+    assert!(
+        responses[1].to_string().contains(r#""state":"Off""#),
+        "{responses}"
+    );
 }
 
 #[test]
@@ -223,7 +235,7 @@ fn a_shared_volume_has_a_path() {
     assert_eq!(lab.snapshot().disks[0].path, None);
     lab.operate(json!({ "action": "add-shared-volume", "resource": "Cluster Disk 1" }));
     let path = lab.snapshot().disks.remove(0).path;
-    assert_eq!(path.as_deref(), Some(r"C:\ClusterStorage\Cluster Disk 1"));
+    assert_eq!(path.as_deref(), Some(r"C:\ClusterStorage\Volume1"));
 }
 
 #[test]
@@ -245,7 +257,7 @@ fn validation_names_the_objects_at_fault() {
 /// Returns the answer to a request as the page gets it.
 fn answered(request: Json) -> Json {
     let request: Request = serde_json::from_value(request).unwrap();
-    json!(request.answer().unwrap())
+    json!(request.answer(&|| true).unwrap())
 }
 
 #[test]
@@ -268,9 +280,12 @@ fn a_history_that_begins_within_a_scenario_leaves_its_rest_out() {
     let state_from = |seconds: u32| {
         let answer = answered(json!({
             "lab": lab, "seed": 1, "start": { "until": seconds * 1000 },
-            "history": [{ "seconds": 900 }], "queries": [{ "do": "snapshot" }],
+            "history": [{ "seconds": 900 }], "queries": [{ "do": "snapshot" }], "since": 0,
         }));
-        assert_eq!(answer["times"][0], f64::from(seconds * 1000));
+        assert_eq!(
+            answer["recording"]["outcomes"][1]["at"],
+            f64::from(seconds * 1000)
+        );
         answer["responses"][0]["snapshot"]["nodes"][1]["state"].clone()
     };
     assert_eq!(state_from(300), "Up");
@@ -281,13 +296,14 @@ fn a_history_that_begins_within_a_scenario_leaves_its_rest_out() {
 fn the_frames_of_a_ticket_name_no_fault() {
     let frames = |lab: &str| {
         let request = json!({ "lab": lab, "seed": 1, "history": [], "queries": [], "since": -1 });
-        answered(request)["recording"].to_string()
+        let recording = &answered(request)["recording"];
+        format!("{}{}", recording["frames"], recording["clients"])
     };
     for ticket in test_depth::sample(4, labs(&TICKETS)) {
         let text = frames(&ticket.text);
         for hidden in [
             r#""fault":"#,
-            r#""why":"#,
+            r#""why":""#,
             &ticket.ticket.unwrap().cause[..30],
         ] {
             assert!(!text.contains(hidden), "{}: {hidden}", ticket.name);

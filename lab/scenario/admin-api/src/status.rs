@@ -30,6 +30,9 @@ api! {
         pub votes: Option<Votes>,
         /// The current voters; absent without quorum.
         pub voters: Option<Voters>,
+        /// What the votes come to if one more member, or the witness, is lost now.
+        #[serde(default)]
+        pub losses: Vec<Loss>,
         /// The witness; absent if there is none.
         pub witness: Option<WitnessStatus>,
         /// The nodes.
@@ -46,6 +49,16 @@ api! {
         /// The ports that are published on this computer.
         #[serde(default)]
         pub ports: Vec<PortStatus>,
+    }
+
+    /// The votes after one more loss, before the cluster can adjust them.
+    pub struct Loss {
+        /// The node that is lost; absent for the witness.
+        pub node: Option<String>,
+        /// The votes that remain.
+        pub have: u32,
+        /// Whether they are enough.
+        pub is_survived: bool,
     }
 
     /// A machine of the lab.

@@ -2,7 +2,6 @@
 
 use base::{DiskId, ResourceId};
 use lab_file::model::{Lab, ResourceKind, WorkloadKind};
-use top::rcm::NameSettings;
 
 use crate::Names;
 
@@ -15,8 +14,6 @@ pub struct WrittenShare {
     pub disk: DiskId,
     /// The network name that clients find it by.
     pub server: String,
-    /// The time for which clients cache the addresses of that name, in seconds (`HostRecordTTL`).
-    pub ttl_seconds: u32,
     /// It is continuously available: a write is on the disk before it is acknowledged.
     pub writes_through: bool,
 }
@@ -38,17 +35,13 @@ pub(crate) fn written(lab: &Lab, names: &Names) -> Vec<WrittenShare> {
 fn written_share(lab: &Lab, names: &Names, group: &str, share: &str) -> Option<WrittenShare> {
     let resources = lab.group(group)?;
     let server = resources.resources.iter().find_map(|it| match &it.kind {
-        ResourceKind::NetworkName { name } => Some((name, it)),
+        ResourceKind::NetworkName { name } => Some(name),
         _ => None,
     });
-    let (server, resource) = server?;
-    let ttl = resource.property("HostRecordTTL");
-    let ttl = ttl.and_then(|it| it.parse().ok());
     Some(WrittenShare {
         share: names.resource(group, share)?,
         disk: names.disk(resources.disk_of(share)?)?,
-        server: server.clone(),
-        ttl_seconds: ttl.unwrap_or(NameSettings::TTL_SECONDS),
+        server: server?.clone(),
         writes_through: resources.resource(share)?.kind.is_continuously_available(),
     })
 }

@@ -7,7 +7,6 @@ mod player;
 pub mod workload;
 
 pub use player::{
-    Act, Acts, Asking, Attempt, Downtime, Expecting, Nobody, OpenTicket, Played, Pupil, RoleOutage,
-    Watcher, ahead, picture, play_in, play_lesson, play_on, play_until, play_watched, play_with,
-    prepare,
+    Asking, Attempt, Downtime, Expecting, History, Nobody, OpenTicket, Played, Pupil, RoleOutage,
+    Watcher, ahead, picture, play_in, play_lesson, play_on, play_shown, play_watched, prepare,
 };

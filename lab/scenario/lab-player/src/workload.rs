@@ -3,6 +3,7 @@
 //! On backends with virtual NICs a client sends real probes. Elsewhere its requests take the
 //! modelled `path`.
 
+mod added;
 mod outages;
 mod outside;
 mod path;
@@ -25,14 +26,16 @@ pub(crate) mod roles;
 mod sql;
 #[cfg(test)]
 mod tests;
+mod timeline;
 
+pub use added::AddedClients;
 use base::{ResourceState, Timestamp};
 use calls::Caller;
 pub(crate) use command::CommandClient;
 use failovers::Failovers;
 use files::Writer;
 use findings::Findings;
-use lab_backend::backend::{Backend, Client};
+use lab_backend::backend::{Backend, Client, Look};
 use lab_backend::log::{What, WorldEvent};
 use lab_backend::observation::Observer;
 use lab_environment::net::Station;
@@ -86,6 +89,7 @@ pub(crate) struct Record {
     /// The start of the current outage, if there is one.
     silent_since: Option<Timestamp>,
     outages: Vec<outages::Outage>,
+    served: Vec<timeline::Served>,
     /// Each change of the reason for which its requests got no answer.
     obstacles: Vec<(Timestamp, Obstacle)>,
     obstacle_found_at: Timestamp,
@@ -143,6 +147,7 @@ impl Record {
             tried_at: Timestamp::ZERO,
             silent_since: None,
             outages: Vec::new(),
+            served: Vec::new(),
             obstacles: Vec::new(),
             obstacle_found_at: Timestamp::ZERO,
             last: Timestamp::ZERO,
@@ -173,10 +178,19 @@ impl Record {
             },
             Worker::Outside | Worker::Unable => return,
         };
+        self.record(looks, backend);
+    }
+
+    fn record(&mut self, looks: Vec<Look>, backend: &dyn Backend) {
         if let Some((at, _)) = looks.iter().find(|(_, is_answered)| !is_answered) {
             self.note_obstacle(*at, backend);
         }
-        looks.into_iter().for_each(|look| self.see(look));
+        for look @ (at, is_answered) in looks {
+            if is_answered {
+                self.note_answer(at, backend);
+            }
+            self.see(look);
+        }
         // An outage goes on between two attempts, however long one of them takes.
         self.last = self.last.max(backend.now());
     }

@@ -3,6 +3,7 @@
 //!
 //! Times are milliseconds of virtual time with three decimals.
 
+pub mod clients;
 mod closing;
 pub mod crash;
 mod exempted;
@@ -24,7 +25,7 @@ pub use exempted::Exempted;
 pub use findings::Finding;
 pub use run_log::RunLog;
 pub use settings::{Setting, Settings};
-pub use step::{Answered, Step, StepType};
+pub use step::{Answered, Ended, Step, StepType};
 
 /// The version of the JSON document.
 pub const VERSION: u32 = 1;
@@ -293,6 +294,9 @@ pub struct RunReport {
     /// When the first step of the scenario could begin.
     #[serde(skip)]
     pub began: Millis,
+    /// What the clients have experienced over time, if the run was recorded for the console.
+    #[serde(skip)]
+    pub clients: Vec<clients::ClientTimeline>,
     /// The log of the run; saved in separate files, not in the JSON report.
     #[serde(skip)]
     pub log: RunLog,

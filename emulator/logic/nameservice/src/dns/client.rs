@@ -167,6 +167,13 @@ pub fn addresses(answer: &[u8]) -> Vec<IpAddr> {
     section.filter_map(|record| address(record.ok()?)).collect()
 }
 
+/// Returns the TTL of the first record in a response, in seconds.
+#[must_use]
+pub fn ttl(answer: &[u8]) -> Option<u32> {
+    let record = Message::from_slice(answer).ok()?.answer().ok()?.next()?;
+    Some(record.ok()?.ttl().as_secs())
+}
+
 /// Returns the zone named in the response to an SOA query.
 fn zone(answer: &[u8]) -> Option<Name> {
     let message = Message::from_slice(answer).ok()?;

@@ -78,41 +78,16 @@ impl Server {
     /// # Errors
     /// A step of that set-up does not pass.
     pub fn of_simulated(session: &mut Session, seed: u64) -> Result<Self, String> {
-        Ok(Self {
-            ticket: OpenTicket::set_up(session, seed)?,
-            ..Self::default()
-        })
+        OpenTicket::set_up(session, seed).map(Self::of_ticket)
     }
 
-    /// Returns a server without requests, for a copy of the session.
+    /// Returns the server of a simulated lab whose ticket, if it has one, has been set up.
     #[must_use]
-    pub fn fork(&self) -> Self {
+    pub fn of_ticket(ticket: Option<OpenTicket>) -> Self {
         Self {
-            ticket: self.ticket.clone(),
+            ticket,
             ..Self::default()
         }
-    }
-
-    /// Returns whether nothing is under way, so that [`Self::fork`] leaves nothing out.
-    #[must_use]
-    pub fn is_idle(&self) -> bool {
-        let Self {
-            followers,
-            held,
-            pending,
-            recovery,
-            downtime,
-            watches,
-            expecting,
-            ticket: _,
-        } = self;
-        followers.is_empty()
-            && held.is_empty()
-            && pending.is_empty()
-            && recovery.is_none()
-            && downtime.is_none()
-            && watches.is_empty()
-            && expecting.is_empty()
     }
 
     /// Begins to handle a request.
@@ -124,16 +99,6 @@ impl Server {
 
     /// Lets a simulated lab run until a request has its first response.
     pub fn call(&mut self, session: &mut Session, request: Request) -> Response {
-        self.call_watched(session, request, &mut |_| {})
-    }
-
-    /// Does what [`Self::call`] does, and passes the lab to `watch` after each change.
-    pub fn call_watched(
-        &mut self,
-        session: &mut Session,
-        request: Request,
-        watch: &mut dyn FnMut(&Session),
-    ) -> Response {
         let (responses, received) = mpsc::channel();
         self.accept(
             session,
@@ -145,7 +110,6 @@ impl Server {
         );
         let limit = session.world().now() + WAIT_MAX;
         loop {
-            watch(session);
             match received.try_recv() {
                 Ok(response) => return response,
                 Err(mpsc::TryRecvError::Empty) if session.world().now() < limit => {

@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use anyhow::{Error, bail, ensure};
 use base::Timestamp;
-use lab_file::model::{Lab, Step, StepKind};
-use lab_player::{Act, Acts};
+use lab_file::model::{Ending, Fault, Lab, Step, StepKind};
+use lab_file::words::Context;
+use lab_player::History;
 use lab_report::report::{RunReport, Verdict};
 use lab_report::state_dump::StateDump;
-use page::run_request::RequestedAct;
 use sim::swarm::{self, ActKind, Failure, SwarmPlan, run_watched};
 use sim::{Options, World};
 
@@ -20,8 +20,33 @@ const AFTER_ACTS: Duration = Duration::from_secs(600);
 #[derive(Clone)]
 pub(super) enum Run {
     /// A lab, its seed, and the faults and actions that the user added.
-    Scenario(Box<Lab>, u64, Acts),
+    Scenario(Box<Lab>, u64, Vec<(Timestamp, Step)>),
     Swarm(Box<SwarmPlan>),
+}
+
+/// What the user adds to a run, in the words of a lab file.
+pub(super) enum Typed {
+    Fault(String),
+    Action(String),
+}
+
+impl Typed {
+    fn step(&self, lab: &Lab) -> Result<Step, String> {
+        let context = Context::of(&lab.text)?;
+        Ok(match self {
+            Self::Fault(words) => {
+                let fault = Fault {
+                    position: lab_file::Position::default(),
+                    ..context.fault(&[], words)?
+                };
+                Step::manual(StepKind::Fault(fault), words)
+            }
+            Self::Action(words) => {
+                let action = context.action(&[], words)?;
+                Step::manual(StepKind::Do(action, Ending::Accepted), words)
+            }
+        })
+    }
 }
 
 /// The outcome of a run.
@@ -44,7 +69,7 @@ impl Run {
         match self {
             Self::Scenario(lab, seed, acts) => {
                 let mut session = sim::open((**lab).clone(), Options::new(*seed))?;
-                let report = lab_player::play_with(&mut session, *seed, acts, &mut |backend| {
+                let report = play_with(&mut session, *seed, acts, &mut |backend| {
                     (backend as &dyn Any).downcast_ref().is_some_and(&mut watch)
                 });
                 watch(session.world());
@@ -72,14 +97,12 @@ impl Run {
     }
 
     /// Returns a copy of the run with a fault or action added at the time `at`.
-    pub(super) fn with(&self, what: &RequestedAct, at: Timestamp) -> anyhow::Result<Self> {
+    pub(super) fn with(&self, what: &Typed, at: Timestamp) -> anyhow::Result<Self> {
         let mut run = self.clone();
         match &mut run {
             Self::Scenario(lab, _, acts) => {
-                let step = what.read(lab).map_err(Error::msg)?.step;
-                acts.list.retain(|it| it.at < at);
-                acts.list.push(Act { at, step });
-                acts.until = at + AFTER_ACTS;
+                acts.retain(|it| it.0 < at);
+                acts.push((at, what.step(lab).map_err(Error::msg)?));
             }
             Self::Swarm(plan) => {
                 let at = at.since(Timestamp::ZERO);
@@ -87,13 +110,31 @@ impl Run {
                     at < plan.length,
                     "fault injection has ended at this time; go back with r or t first"
                 );
-                let step = what.read(&plan.lab).map_err(Error::msg)?.step;
+                let step = what.step(&plan.lab).map_err(Error::msg)?;
                 let act = of_swarm(step)?;
                 plan.acts.push((at, act));
             }
         }
         Ok(run)
     }
+}
+
+fn play_with(
+    session: &mut sim::Session,
+    seed: u64,
+    acts: &[(Timestamp, Step)],
+    watch: &mut lab_player::Watcher<'_>,
+) -> RunReport {
+    let Some(((first, _), (last, _))) = acts.first().zip(acts.last()) else {
+        return lab_player::play_watched(session, seed, &mut |_| {}, watch);
+    };
+    let mut history = History::of_scenario(session, seed, *first, watch);
+    for (at, step) in acts {
+        history.run_to(session, *at, watch);
+        history.perform(session, std::slice::from_ref(step), watch);
+    }
+    history.run_to(session, *last + AFTER_ACTS, watch);
+    history.report(session)
 }
 
 /// Converts a step that the user typed into an act (a fault or action) of a `looksalive swarm`

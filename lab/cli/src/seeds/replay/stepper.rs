@@ -8,10 +8,9 @@ use std::time::Duration;
 
 use anyhow::{Context, anyhow, bail};
 use base::Timestamp;
-use page::run_request::RequestedAct;
 use page::task::braced;
 
-use super::again::Run;
+use super::again::{Run, Typed};
 use super::tape::{Tape, millis};
 use crate::arguments::units;
 use crate::terminal::exit::Exit;
@@ -106,7 +105,6 @@ impl Stepper {
 
     fn execute(&mut self, word: &str, rest: &str) -> anyhow::Result<()> {
         let count = rest.parse().unwrap_or(1_usize).max(1);
-        let words = |of: &str| (word == of).then(|| braced(rest));
         match word {
             "" | "s" => self.step(count),
             "r" => self.step_back(count),
@@ -115,13 +113,8 @@ impl Stepper {
             "b" if !rest.is_empty() => self.breaks.push(rest.to_lowercase()),
             "p" => self.picture(rest)?,
             "d" => differences(&self.run, self.before, self.place)?,
-            "f" | "o" if !rest.is_empty() => {
-                self.act(&RequestedAct {
-                    fault: words("f"),
-                    step: words("o"),
-                    ..RequestedAct::default()
-                })?;
-            }
+            "f" if !rest.is_empty() => self.act(&Typed::Fault(braced(rest)))?,
+            "o" if !rest.is_empty() => self.act(&Typed::Action(braced(rest)))?,
             "u" => self.undo()?,
             _ => say(HELP),
         }
@@ -192,7 +185,7 @@ impl Stepper {
     }
 
     /// Adds a fault or action at the current time and records the changed run.
-    fn act(&mut self, what: &RequestedAct) -> anyhow::Result<()> {
+    fn act(&mut self, what: &Typed) -> anyhow::Result<()> {
         let at = self.now + JUST_AFTER;
         let run = self.run.with(what, at)?;
         let tape = Tape::of(&run, |_| true)?;

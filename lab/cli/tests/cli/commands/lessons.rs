@@ -97,7 +97,7 @@ fn the_sheet_shows_hints_and_a_revealed_cause() {
     std::fs::write(&file, hand_in).unwrap();
     let sheet = text(&looksalive(&["lessons", "grade", file.path().to_str().unwrap()]).stdout);
     assert!(sheet.contains("reason,hints,revealed\r\n") && sheet.ends_with(",\"2\",\"yes\"\r\n"));
-    let newer = hand_in.replace("\"version\": 3", "\"version\": 4");
+    let newer = hand_in.replace("\"version\": 3", "\"version\": 5");
     assert_eq!(grade(newer.as_bytes(), &[]).status.code(), Some(64));
 }
 
@@ -136,11 +136,12 @@ fn titles_spelling_and_bad_rows_cost_no_other_answer() {
 }
 
 #[test]
-fn answers_to_a_lab_of_the_trainer_need_that_lab() {
-    let handed = br#"{ "version": 1, "name": "Bo", "lab": "three-node-majority",
+fn answers_to_a_built_in_lab_are_graded_and_others_need_their_lab() {
+    let handed = r#"{ "version": 1, "name": "Bo", "lab": "three-node-majority",
         "answers": [{ "question": "Which node runs app afterwards?", "given": "n2" }] }"#;
-    assert_eq!(grade(handed, &[]).status.code(), Some(64));
-    assert!(rights(&grade(handed, &["--lab", "three-node-majority"]))[0]);
+    assert!(rights(&grade(handed.as_bytes(), &[]))[0]);
+    let unknown = handed.replace("three-node-majority", "mine");
+    assert_eq!(grade(unknown.as_bytes(), &[]).status.code(), Some(64));
 }
 
 /// Grades the same answer to each of two questions of a lab with these steps.

@@ -15,7 +15,7 @@ use audit::{Audit, Subject};
 use lab_file::model::{Lab, Witness};
 use lab_file::words::Context;
 use lab_report::report::{StepType, Verdict};
-use page::run_request::RequestedAct;
+use page::act::Act;
 use page::{RunRequest, builder};
 use sim::swarm::Swarm;
 
@@ -111,10 +111,10 @@ fn in_words_of_windows(lab: &Lab) -> Lab {
 
 /// Powers a node off on the page; returns the lab file that repeats the run.
 fn click_power_off(lab: &Lab) -> Lab {
-    let act = RequestedAct {
-        at: 10_000.0,
+    let act = Act {
+        at: Some(10_000.0),
         fault: Some(power_off(lab)),
-        ..RequestedAct::default()
+        ..Act::default()
     };
     let request = RunRequest {
         lab: lab.text.clone(),
@@ -129,7 +129,7 @@ fn click_power_off(lab: &Lab) -> Lab {
         "{}: {faults:?}",
         lab.name
     );
-    read(&recording.copy)
+    read(&recording.copy.unwrap())
 }
 
 fn audit(lab: &Lab) {

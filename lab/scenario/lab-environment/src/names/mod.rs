@@ -475,6 +475,14 @@ impl Names {
     pub fn resolve(&self, label: &str) -> Vec<String> {
         record::resolve(self.services.as_ref(), label, &self.domain)
     }
+
+    /// Returns how long clients may keep that answer. A new `HostRecordTTL` counts from the next
+    /// registration.
+    #[must_use]
+    pub fn ttl(&self, label: &str) -> Duration {
+        let seconds = record::ttl(self.services.as_ref(), label, &self.domain);
+        Duration::from_secs(seconds.unwrap_or(0).into())
+    }
 }
 
 fn labels(plan: &Plan) -> BTreeMap<ResourceId, String> {

@@ -275,11 +275,21 @@ fn event_of(status: u32, again: bool) -> u16 {
 /// Resolves a name as a domain client would; empty if it has no records or the server does not
 /// answer.
 pub(super) fn resolve(services: &dyn Services, label: &str, domain: &str) -> Vec<String> {
+    let answers = answers(services, label, domain);
+    let addresses = answers.iter().flat_map(|it| client::addresses(it));
+    addresses.map(|address| address.to_string()).collect()
+}
+
+/// Returns the TTL with which a name was registered last.
+pub(super) fn ttl(services: &dyn Services, label: &str, domain: &str) -> Option<u32> {
+    let answers = answers(services, label, domain);
+    answers.iter().find_map(|it| client::ttl(it))
+}
+
+fn answers(services: &dyn Services, label: &str, domain: &str) -> Vec<Vec<u8>> {
     let Ok(name) = name(&format!("{label}.{domain}")) else {
         return Vec::new();
     };
     let ask = |rtype| services.look_up(&client::question(1, &name, rtype));
-    let answers = [Rtype::A, Rtype::AAAA].into_iter().filter_map(ask);
-    let addresses = answers.flat_map(|answer| client::addresses(&answer));
-    addresses.map(|address| address.to_string()).collect()
+    Vec::from_iter([Rtype::A, Rtype::AAAA].into_iter().filter_map(ask))
 }

@@ -9,6 +9,7 @@ mod frames;
 mod impairment;
 mod lines;
 mod outside_hosts;
+mod partitions;
 mod planned;
 #[cfg(test)]
 mod tests;
@@ -19,6 +20,7 @@ use base::{NetworkId, NodeId, NodeSet, Rng};
 
 pub use impairment::{Burst, Impairment, Way};
 pub use lines::Load;
+pub use partitions::components;
 
 use crate::FaultId;
 use lines::{Line, Lines};

@@ -12,9 +12,9 @@ pub use scenario::{lasting_expectations, lasting_workloads, with_first_step, wit
 
 use crate::diagnostic::Sink;
 use crate::source::{Source, Span};
-use crate::syntax::{Decode, LabFile};
+use crate::syntax::{Decode, Decoder, LabFile};
 use crate::yaml::{self, Key, Node, Value};
-use crate::{spelling, template};
+use crate::{spelling, template, variables};
 
 /// A lab file that is being changed. One of an earlier release is upgraded first.
 ///
@@ -67,6 +67,19 @@ impl Document {
             original: root.clone(),
             root,
         })
+    }
+
+    /// Puts the values of the file's variables in their places, as `run` does, and removes their
+    /// declarations. Returns false, and changes nothing, if it has none or one has no value.
+    pub fn fill_variables(&mut self) -> bool {
+        let mut decoder = Decoder::new(&self.source);
+        let filled = variables::fill(&self.root, &mut decoder);
+        let is_filled = self.has(&["vars"]) && !decoder.sink.has_errors();
+        if is_filled {
+            self.root = filled;
+            self.remove(&["vars"]);
+        }
+        is_filled
     }
 
     /// Returns the text with all changes. Unchanged entries keep their formatting.

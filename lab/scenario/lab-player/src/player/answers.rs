@@ -5,10 +5,11 @@ use std::time::Duration;
 use admin_api::Operation;
 use base::Timestamp;
 use lab_file::model::{Action, Ending, ReplicaState};
-use lab_report::report::Verdict;
+use lab_report::report::{Ended, Verdict};
 use lab_session::ClusterUnderTest;
 use lab_session::operation::{OPERATION_MAX, Outcome, Underway};
 use lab_session::session::Unfit;
+use lab_session::settling::Rest;
 use top::api::AdminReply;
 
 use super::Player;
@@ -64,12 +65,25 @@ impl<'s> Answers<'s> {
     /// Advances the step; returns whether it is over.
     pub(super) fn poll(&mut self, player: &mut Player<'_>) -> bool {
         let decision = self.decision(player.target);
-        let is_late = player.now() >= self.since + self.timeout();
+        // A user is told at once that there is no cluster, and only a regroup is waited out.
+        let is_hopeless = player.taken_over
+            && self.underway.is_none()
+            && player.target.unsettled_until(Rest::Settled).is_none();
+        let is_late = is_hopeless || player.now() >= self.since + self.timeout();
         let late = || self.timed_out(player.target);
         let Some((verdict, why)) = decision.or_else(|| is_late.then(late)) else {
             return false;
         };
         player.decide(self.row, verdict, why);
+        if verdict == Verdict::Failed
+            && let Some(outcome) = self
+                .underway
+                .as_mut()
+                .and_then(|it| player.target.outcome(it))
+        {
+            let ended = ended(outcome, player.now());
+            player.rows[self.row].ended = Some(ended);
+        }
         if matches!(
             self.ending,
             Ending::Succeeds | Ending::Fails(_) | Ending::Refused(_)
@@ -95,7 +109,12 @@ impl<'s> Answers<'s> {
                 Err(why) => return Some((Verdict::Inconclusive, Some(why.to_string()))),
             }
         }
-        if matches!(self.ending, Ending::Succeeds | Ending::Accepted)
+        // "Try again" is no answer to a step that expects another error.
+        let awaits_error = matches!(self.ending, Ending::Refused(Some(_)))
+            && self
+                .by_replies(target)
+                .is_some_and(|it| it.0 == Verdict::Failed);
+        if (awaits_error || matches!(self.ending, Ending::Succeeds | Ending::Accepted))
             && self
                 .underway
                 .as_mut()
@@ -237,17 +256,29 @@ fn failed(why: String) -> Decision {
     (Verdict::Failed, Some(why))
 }
 
+fn ended(outcome: Outcome, at: Timestamp) -> Ended {
+    Ended {
+        at: at.into(),
+        is_refusal: matches!(outcome, Outcome::Refused(_)),
+        error: match outcome {
+            Outcome::Succeeded => None,
+            Outcome::Refused(it) | Outcome::Failed(it) => Some(it),
+        },
+    }
+}
+
 impl Player<'_> {
     /// Polls the operations whose steps passed without waiting for their end, and adds a warning to
     /// the step's report row if an operation fails.
     pub(super) fn watch_unawaited(&mut self) {
         let rows = &mut self.rows;
         self.unawaited.retain_mut(|(row, underway)| {
-            let outcome = self.target.outcome(underway);
-            if let Some((row, error)) = rows.get_mut(*row).zip(outcome.as_ref()) {
-                row.warning = error.error();
-            }
-            outcome.is_none()
+            let Some((row, outcome)) = rows.get_mut(*row).zip(self.target.outcome(underway)) else {
+                return true;
+            };
+            row.warning = outcome.error();
+            row.ended = Some(ended(outcome, self.target.now()));
+            false
         });
     }
 

@@ -5,7 +5,6 @@
 //! at every change until the end. Each step writes its verdict into a row of the report.
 
 mod action;
-mod acts;
 mod asked;
 mod drill_command;
 mod drill_parts;
@@ -34,6 +33,7 @@ mod facts;
 mod failover;
 mod faults;
 mod grading;
+mod history;
 mod lesson;
 mod limits;
 mod margins;
@@ -57,14 +57,13 @@ use lab_session::claims::Emulated;
 use lab_session::operation::Underway;
 use lab_session::session::Session;
 
-use crate::workload::Record;
+use crate::workload::{AddedClients, Record};
 
-use acts::ManualActs;
-pub use acts::{Act, Acts, play_until};
 use check::Check;
 pub use downtime::{Downtime, RoleOutage};
 pub use expecting::Expecting;
 use facts::Facts;
+pub use history::History;
 pub use lesson::{Asking, Attempt, Nobody, Pupil, ahead, picture};
 use step_log::StepLog;
 pub use summary::Played;
@@ -91,49 +90,43 @@ pub fn play_watched(
     progress: &mut dyn FnMut(&Step),
     watch: &mut Watcher<'_>,
 ) -> RunReport {
-    play_all(
-        session,
-        seed,
-        &Acts::default(),
-        (progress, watch, &mut Nobody),
-    )
+    play_all(session, seed, None, (progress, watch, &mut Nobody))
 }
 
-/// Plays like [`play_watched`], with a user's manual faults and actions.
+/// Plays like [`play_watched`], for the console: the report has what each role gives a client.
+/// The run lasts at least `until` a time.
 #[must_use]
-pub fn play_with(
+pub fn play_shown(
     session: &mut Session,
     seed: u64,
-    acts: &Acts,
+    until: Timestamp,
+    progress: &mut dyn FnMut(&Step),
     watch: &mut Watcher<'_>,
 ) -> RunReport {
-    play_all(session, seed, acts, (&mut |_| {}, watch, &mut Nobody))
+    play_all(session, seed, Some(until), (progress, watch, &mut Nobody))
 }
 
 /// Plays like [`play_in`], and asks `pupil` the questions of the steps.
 #[must_use]
 pub fn play_lesson(session: &mut Session, seed: u64, pupil: &mut dyn Pupil) -> RunReport {
-    play_all(
-        session,
-        seed,
-        &Acts::default(),
-        (&mut |_| {}, &mut |_| true, pupil),
-    )
+    play_all(session, seed, None, (&mut |_| {}, &mut |_| true, pupil))
 }
 
 fn play_all(
     session: &mut Session,
     seed: u64,
-    acts: &Acts,
+    shown_until: Option<Timestamp>,
     (progress, watch, pupil): Audience<'_>,
 ) -> RunReport {
     let lab = session.lab().clone();
     let _span = tracing::info_span!("run", lab = %lab.name, seed).entered();
     let mut target = Emulated(session);
     let mut player = Player::new(&mut target, (progress, watch, pupil));
-    player.seed = seed;
+    (player.seed, player.added) = (seed, shown_until.map(|_| AddedClients::default()));
     player.create_clients(&lab);
-    player.play(&lab, acts);
+    player.play_steps(&lab, None);
+    player.watch_while(|player| shown_until.filter(|it| *it > player.now()));
+    player.close();
     Played::of(player).report(session, &lab, seed)
 }
 
@@ -145,7 +138,7 @@ pub fn prepare(session: &mut Session) -> Vec<Step> {
     let audience: Audience<'_> = (&mut |_| {}, &mut |_| true, &mut Nobody);
     let mut player = Player::new(&mut target, audience);
     player.log = None;
-    player.play(&lab, &Acts::default());
+    player.play(&lab);
     Played::of(player).steps
 }
 
@@ -161,7 +154,7 @@ pub fn play_on(target: &mut dyn ClusterUnderTest, progress: &mut dyn FnMut(&Step
             .map(|it| Record::on(machine, it))
             .collect();
     }
-    player.play(&lab, &Acts::default());
+    player.play(&lab);
     Played::of(player)
 }
 
@@ -204,11 +197,17 @@ struct Player<'p> {
     /// The row of the first step that has failed.
     first_failure: Option<usize>,
     clients: Vec<Record>,
+    /// Present if the run is shown in the console.
+    added: Option<AddedClients>,
+    /// The ticket that a student works on, which has clients of its own.
+    ticket: Option<OpenTicket>,
     /// The seed that selects the crash states (disk contents after a power loss) to test.
     seed: u64,
     /// The first crash state that has failed.
     crash_state: Option<CrashState>,
     drill: drill_parts::Parts,
+    /// Whether a failure names only its symptom, as the test of a ticket does.
+    hides_causes: bool,
     /// The user continues manually, so the scenario is over.
     taken_over: bool,
     /// When the first step of the scenario could begin.
@@ -241,9 +240,12 @@ impl<'p> Player<'p> {
             unawaited: Vec::new(),
             first_failure: None,
             clients: Vec::new(),
+            added: None,
+            ticket: None,
             seed: 0,
             crash_state: None,
             drill: drill_parts::Parts::default(),
+            hides_causes: false,
             taken_over: false,
             began: Timestamp::ZERO,
             log,
@@ -253,19 +255,20 @@ impl<'p> Player<'p> {
         }
     }
 
-    fn play(&mut self, lab: &Lab, acts: &Acts) {
-        self.play_steps(lab, acts);
+    fn play(&mut self, lab: &Lab) {
+        self.play_steps(lab, None);
         self.close();
     }
 
-    fn play_steps(&mut self, lab: &Lab, acts: &Acts) {
+    /// Plays the scenario to its end, or until a user takes over.
+    fn play_steps(&mut self, lab: &Lab, takeover: Option<Timestamp>) {
         if let Some(world) = self.target.world_mut() {
             let checkers = &mut world.state_mut().checkers;
             checkers.keep(|name| is_wanted(name, &lab.invariants.rules));
             self.downtime = lab.invariants.failover_max.map(Downtime::new);
         }
-        if lab.scenario.is_empty() && acts.list.is_empty() {
-            let until = acts.until.max(self.now() + WITHOUT_SCENARIO);
+        if lab.scenario.is_empty() && takeover.is_none() {
+            let until = self.now() + WITHOUT_SCENARIO;
             while self.run_to_change(until) == Stop::Changed && self.goes_on() {
                 self.run_clients();
             }
@@ -279,30 +282,24 @@ impl<'p> Player<'p> {
             let starting = Task::Starting(start::Starting::default());
             task = Task::Serial([starting, task].into_iter().collect());
         }
-        let mut manual = ManualActs::new(acts);
         loop {
             self.run_clients();
             self.collect_evidence();
             self.check_early_deadlines();
-            let rests = manual.poll(self);
-            if self.taken_over {
-                task = Task::Done;
-            }
-            let done = task.poll(self) && rests;
+            let done = takeover.is_some_and(|it| it <= self.now()) || task.poll(self);
             // Check now, so that an outage is timed from the step that causes it, not from the next
             // change.
             self.watch_all();
             if done || !self.goes_on() {
                 break;
             }
-            let by_hand = manual.deadline(self.now());
             let deadline = [
                 task.deadline(),
                 self.watch_deadline(),
                 self.early_deadline(),
                 self.client_limit_deadline(),
                 self.evidence_deadline(),
-                by_hand,
+                takeover,
             ];
             let deadline = deadline.into_iter().flatten().min();
             let limit = deadline.unwrap_or(Timestamp::NEVER).max(self.now());
@@ -325,6 +322,16 @@ impl<'p> Player<'p> {
         self.clients
             .iter_mut()
             .for_each(|it| it.work_outside(self.target));
+        if let Some((added, world)) = self.added.as_mut().zip(self.target.world()) {
+            added.poll(world);
+        }
+        if let Some((ticket, session)) = self.ticket.as_mut().zip(self.target.session_mut()) {
+            ticket.poll(session);
+        }
+    }
+
+    fn added_due(&self) -> Option<Timestamp> {
+        self.added.as_ref()?.due(self.target.world()?)
     }
 
     fn each_client(&mut self, call: impl Fn(&mut Record, &mut dyn Backend)) {
@@ -342,6 +349,8 @@ impl<'p> Player<'p> {
                 .iter()
                 .filter_map(Record::next)
                 .chain(request)
+                .chain(self.added_due())
+                .chain(self.ticket.as_ref().and_then(OpenTicket::due))
                 .min();
             let due = due.filter(|due| *due < limit);
             let until = due.map_or(limit, |due| due.max(self.now()));

@@ -63,6 +63,7 @@ impl Player<'_> {
             for_other_backends: false,
             answer: None,
             done: Vec::new(),
+            ended: None,
         }
     }
 

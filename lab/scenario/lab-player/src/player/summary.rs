@@ -6,6 +6,7 @@ use lab_backend::backend::Backend;
 use lab_backend::checkers::{Overlap, Violation};
 use lab_file::model::{Invariant, Keep, Lab, Skipped};
 use lab_report::database_text;
+use lab_report::report::clients::ClientTimeline;
 use lab_report::report::crash::CrashState;
 use lab_report::report::writes::StepRef;
 use lab_report::report::{
@@ -15,7 +16,7 @@ use lab_report::report::{
 use lab_session::Session;
 
 use super::downtime::RoleOutage;
-use super::{Player, StepLog, failover, limits};
+use super::{Player, StepLog, failover, history, limits};
 use crate::workload::{Disruption, Record};
 
 /// Returns whether a checker is enabled, given the invariants (`rules`) that the lab file selects.
@@ -42,8 +43,9 @@ pub(super) fn is_wanted(checker: &str, rules: &[Invariant]) -> bool {
 pub struct Played {
     /// The steps, as a report has them.
     pub steps: Vec<Step>,
-    began: Timestamp,
-    clients: Vec<Record>,
+    pub(super) began: Timestamp,
+    pub(super) clients: Vec<Record>,
+    timelines: Vec<ClientTimeline>,
     /// The outages of roles that exceed the lab's limit.
     outages: Vec<RoleOutage>,
     disruptions: Vec<(usize, Timestamp)>,
@@ -57,7 +59,11 @@ impl Played {
     pub(super) fn of(player: Player<'_>) -> Self {
         let downtime = player.downtime.iter().zip(player.target.world());
         let pauses = Vec::from_iter(player.measured_pauses());
+        let shown = player.added.iter().zip(player.target.world());
         Self {
+            timelines: shown
+                .flat_map(|(it, world)| history::timelines(&player.clients, Some(it), world))
+                .collect(),
             outages: downtime
                 .flat_map(|(it, world)| it.too_long(world))
                 .collect(),
@@ -134,7 +140,7 @@ impl Played {
             let broken = report.violations.first().map(|broken| &broken.what);
             log.verdict(report.verdict, broken.or(report.why.as_ref()));
         }
-        report.steps = self.steps;
+        (report.steps, report.clients) = (self.steps, self.timelines);
         report.close(&session.world().doubts);
         report
     }
@@ -292,6 +298,7 @@ impl Played {
                 None => Vec::new(),
             },
             steps: Vec::new(),
+            clients: Vec::new(),
         }
     }
 }

@@ -18,7 +18,7 @@ use lab_session::Session;
 use lab_session::claims::Emulated;
 use lab_session::session::SessionCopy;
 
-use super::{Acts, Downtime, Nobody, Player, Watcher};
+use super::{Downtime, Nobody, Played, Player, Watcher};
 use crate::workload::Record;
 use grading::Standard;
 use service::Identity;
@@ -49,6 +49,8 @@ fn locked<T>(shared: &Shared<T>) -> MutexGuard<'_, T> {
 /// The lab as the student has found it.
 struct Origin {
     broken: SessionCopy,
+    /// The steps of the set-up, and when the first could begin.
+    played: (Vec<report::Step>, Timestamp),
     /// The resources that it had before or after the set-up.
     known: Vec<Identity>,
     /// Played when the first grade is asked for.
@@ -75,24 +77,34 @@ impl OpenTicket {
             return Ok(None);
         };
         let mut known = Vec::from_iter(Identity::all(&session.world().plan));
-        let (failed, clients) = play(session, &ticket.setup, seed, true);
-        if let Some(row) = failed {
-            return Err(failure_in("set-up", &row));
+        let played = play(session, &ticket.setup, seed, true);
+        if let Some(row) = played.first_problem() {
+            return Err(failure_in("set-up", row));
         }
         known.extend(Identity::all(&session.world().plan));
         let origin = Origin {
             broken: session.copy().ok_or(NO_COPY)?,
+            played: (played.steps, played.began),
             known,
             standard: OnceCell::new(),
         };
         Ok(Some(Self {
             seed,
-            clients,
+            clients: played.clients,
             downtime: Downtime::of_all_outages(session.world()),
             origin: Arc::new(Mutex::new(origin)),
             deadline: ticket.deadline.map(|it| session.world().now() + it),
             at_deadline: None,
         }))
+    }
+
+    /// Returns the steps of the set-up, and when the first could begin.
+    pub(super) fn played(&self) -> (Vec<report::Step>, Timestamp) {
+        locked(&self.origin).played.clone()
+    }
+
+    pub(super) fn clients(&self) -> &[Record] {
+        &self.clients
     }
 
     /// Runs the clients. Call it after every change, and at [`Self::due`].
@@ -133,6 +145,7 @@ impl OpenTicket {
             broken,
             known,
             standard,
+            ..
         } = &*locked(&self.origin);
         let standard =
             standard.get_or_init(|| Standard::of(&**broken, &ticket.repair, known, self.seed));
@@ -148,6 +161,9 @@ impl OpenTicket {
             let unserved = session.with_copy(|copy| standard.failure(copy));
             failure = unserved
                 .ok_or(NO_COPY)??
+                .or(session
+                    .with_copy(|copy| standard.left_undone(copy))
+                    .ok_or(NO_COPY)?)
                 .or_else(|| self.missed_deadline(standard, ticket));
         }
         let mut harm = session.with_copy(|it| self.harm(it)).ok_or(NO_COPY)?;
@@ -185,9 +201,9 @@ impl OpenTicket {
     ) -> Option<String> {
         standard.restore_names(copy);
         let known = copy.world().log.entries().len();
-        let (row, clients) = play(copy, test, self.seed, true);
-        let Some(row) = row else {
-            return losses(clients, copy).pop();
+        let played = play(copy, test, self.seed, true);
+        let Some(row) = played.first_problem() else {
+            return losses(played.clients, copy).pop();
         };
         let name = test
             .iter()
@@ -196,7 +212,7 @@ impl OpenTicket {
         Some(format!(
             "{}: {}{}",
             name.unwrap_or(&row.text),
-            row.detail.unwrap_or_default(),
+            row.detail.as_deref().unwrap_or_default(),
             circumstances(copy, known)
         ))
     }
@@ -254,13 +270,8 @@ fn losses(clients: Vec<Record>, session: &mut Session) -> Vec<String> {
     broken.map(|it| it.what).collect()
 }
 
-/// Plays steps on the settled cluster. Returns the first that did not pass, and the clients.
-fn play(
-    session: &mut Session,
-    steps: &[Step],
-    seed: u64,
-    has_clients: bool,
-) -> (Option<report::Step>, Vec<Record>) {
+/// Plays steps on the settled cluster.
+fn play(session: &mut Session, steps: &[Step], seed: u64, has_clients: bool) -> Played {
     // A lab without steps would be watched for minutes.
     let scenario = [steps, &[Step::manual(StepKind::Run(Duration::ZERO), "")]].concat();
     let lab = Lab {
@@ -271,16 +282,18 @@ fn play(
     let (mut target, mut pupil) = (Emulated(session), Nobody);
     let (progress, watch): (_, &mut Watcher<'_>) = (&mut |_: &report::Step| {}, &mut |_| true);
     let mut player = Player::new(&mut target, (progress, watch, &mut pupil));
-    player.seed = seed;
+    (player.seed, player.hides_causes) = (seed, true);
     if has_clients {
         player.create_clients(&lab);
     }
-    player.play(&lab, &Acts::default());
-    (
-        player
-            .rows
-            .into_iter()
-            .find(|it| it.verdict != Verdict::Passed && !it.for_other_backends),
-        player.clients,
-    )
+    player.play(&lab);
+    Played::of(player)
+}
+
+impl Played {
+    /// Returns the first step that did not pass.
+    fn first_problem(&self) -> Option<&report::Step> {
+        let mut steps = self.steps.iter();
+        steps.find(|it| it.verdict != Verdict::Passed && !it.for_other_backends)
+    }
 }

@@ -44,6 +44,12 @@ impl Writer {
         [&self.lost, &self.stale].into_iter()
     }
 
+    /// Returns how many writes were acknowledged, and how many losses its reads have found.
+    pub(super) fn saved_and_lost(&self) -> (usize, usize) {
+        let saved = usize::try_from(self.answered.div_ceil(2));
+        (saved.unwrap_or(usize::MAX), self.lost.count)
+    }
+
     /// Makes the request that is due.
     pub(super) fn work(&mut self, backend: &mut dyn Backend) -> Vec<Look> {
         if backend.now() < self.path.next {

@@ -35,7 +35,7 @@ pub(super) struct Findings {
     workload: String,
     /// Whether the lab file lists the rule.
     pub(super) is_wanted: bool,
-    count: usize,
+    pub(super) count: usize,
     first: Option<(Timestamp, String)>,
 }
 

@@ -54,11 +54,8 @@ impl Record {
             return;
         }
         self.obstacle_found_at = at;
-        let obstacle = match &self.worker {
-            Worker::Probing(it) => it.path.obstacle(backend),
-            Worker::Writing(it) => it.path.obstacle(backend),
-            Worker::Sql(it) => it.path.obstacle(backend),
-            _ => return,
+        let Some(obstacle) = self.path().map(|it| it.obstacle(backend)) else {
+            return;
         };
         if self.obstacles.last().is_none_or(|it| it.1 != obstacle) {
             self.obstacles.push((at, obstacle));

@@ -2,6 +2,7 @@
 //! and that service's disks and synchronous replicas.
 
 mod obstacle;
+mod roaming;
 
 use std::time::Duration;
 
@@ -31,16 +32,20 @@ const STREAM: u64 = 0x380;
 #[derive(Clone, Debug)]
 pub(super) struct Path {
     station: Station,
-    kind: WorkloadKind,
+    pub(super) kind: WorkloadKind,
     route: Route,
     /// The role of its target.
-    role: GroupId,
+    pub(super) role: GroupId,
     /// The resources that have to serve on the node that the route leads to.
-    services: Vec<ResourceId>,
+    pub(super) services: Vec<ResourceId>,
     every: Duration,
     pub(super) next: Timestamp,
     /// The timeout after the latest loss; zero if the latest request was not lost.
     backoff: Duration,
+    /// The node that the latest request has got to.
+    pub(super) reached: Option<NodeId>,
+    /// Whether the networks lose packets at random, as of the latest request.
+    pub(super) has_met_loss: bool,
     in_burst: bool,
     rng: Rng,
 }
@@ -62,18 +67,39 @@ impl Path {
             WorkloadKind::Connect | WorkloadKind::ConnectByName => services_behind(target, plan),
             _ => Vec::new(),
         };
+        let route = route(workload, target, plan)?;
         Some(Self {
             station,
-            kind: workload.kind,
-            route: route(workload, station, target, plan)?,
-            role: settings.group,
+            rng: Rng::new(seed, STREAM + u64::from(station.0)),
+            ..Self::of(
+                workload.kind,
+                settings.group,
+                (route, services),
+                workload.every,
+            )
+        })
+    }
+
+    fn of(
+        kind: WorkloadKind,
+        role: GroupId,
+        (route, services): (Route, Vec<ResourceId>),
+        every: Duration,
+    ) -> Self {
+        Self {
+            station: Station(0),
+            kind,
+            route,
+            role,
             services,
-            every: workload.every,
+            every,
             next: Timestamp::ZERO,
             backoff: Duration::ZERO,
+            reached: None,
+            has_met_loss: false,
             in_burst: false,
-            rng: Rng::new(seed, STREAM + u64::from(station.0)),
-        })
+            rng: Rng::new(0, STREAM),
+        }
     }
 
     /// Returns the server that the client reaches now, if no packet is lost.
@@ -95,6 +121,7 @@ impl Path {
     pub(super) fn send(&mut self, backend: &dyn Backend) -> Option<(NodeId, Duration)> {
         let backoff = std::mem::take(&mut self.backoff);
         let (node, network) = self.server(backend)?;
+        self.reached = Some(node);
         let delay = self.delay(backend, (node, network));
         if delay.is_none() && self.kind != WorkloadKind::Ping {
             self.backoff = (backoff * 2).clamp(RETRANSMIT_MIN, RETRANSMIT_MAX);
@@ -133,7 +160,12 @@ impl Path {
         name.keeps_connection
             && !name.is_connected()
             && (name.resolver.cached().iter().any(works)
-                || (after_ttl && name.resolver.resolve(backend).iter().any(works)))
+                || (after_ttl
+                    && name
+                        .resolver
+                        .resolve(backend, self.station)
+                        .iter()
+                        .any(works)))
     }
 
     /// Draws the round trip to a server, and that of a write to its synchronous copies.
@@ -172,21 +204,19 @@ fn serves(services: &[ResourceId], backend: &dyn Backend, node: NodeId) -> bool 
     })
 }
 
-fn route(workload: &Workload, station: Station, target: ResourceId, plan: &Plan) -> Option<Route> {
+fn route(workload: &Workload, target: ResourceId, plan: &Plan) -> Option<Route> {
     let model = &plan.model;
-    let by_name = |name: &str, ttl| {
+    let by_name = |name: &str| {
         let keeps_connection =
             matches!(workload.kind, WorkloadKind::SmbIo | WorkloadKind::SqlWrites);
         Route::Name(ByName::new(
-            Resolver::new(station, name, ttl),
+            Resolver::new(name),
             workload.multi_subnet_failover,
             keeps_connection,
         ))
     };
     let of_name = |id: ResourceId| match &model.resources.get(&id)?.parameters {
-        ResourceParameters::NetworkName { name, settings, .. } => {
-            Some(by_name(name, settings.host_record_ttl))
-        }
+        ResourceParameters::NetworkName { name, .. } => Some(by_name(name)),
         _ => None,
     };
     let settings = model.resources.get(&target)?;
@@ -195,7 +225,7 @@ fn route(workload: &Workload, station: Station, target: ResourceId, plan: &Plan)
             .written_shares
             .iter()
             .find(|it| it.share == target)
-            .map(|it| by_name(&it.server, it.ttl_seconds)),
+            .map(|it| by_name(&it.server)),
         WorkloadKind::SqlWrites => {
             let role = || model.of_group(settings.group);
             let addresses: Vec<_> = role()

@@ -14,19 +14,15 @@ use super::route::resource_at;
 /// One machine's cache entry for one name.
 #[derive(Clone, Debug)]
 pub(super) struct Resolver {
-    station: Station,
-    name: String,
-    ttl: Duration,
+    pub(super) name: String,
     addresses: Vec<String>,
-    until: Timestamp,
+    pub(super) until: Timestamp,
 }
 
 impl Resolver {
-    pub(super) fn new(station: Station, name: &str, ttl_seconds: u32) -> Self {
+    pub(super) fn new(name: &str) -> Self {
         Self {
-            station,
             name: name.to_owned(),
-            ttl: Duration::from_secs(ttl_seconds.into()),
             addresses: Vec::new(),
             until: Timestamp::ZERO,
         }
@@ -38,11 +34,8 @@ impl Resolver {
     }
 
     /// Returns the addresses that DNS has now; empty if it does not answer.
-    pub(super) fn resolve(&self, backend: &dyn Backend) -> Vec<String> {
-        let reach = backend
-            .outside
-            .names()
-            .reached(self.station, &backend.networks);
+    pub(super) fn resolve(&self, backend: &dyn Backend, from: Station) -> Vec<String> {
+        let reach = backend.outside.names().reached(from, &backend.networks);
         match reach.directory {
             true => backend.outside.resolve(&self.name),
             false => Vec::new(),
@@ -50,20 +43,10 @@ impl Resolver {
     }
 
     /// Returns the cached addresses, resolving them again if expired; empty if DNS does not answer.
-    pub(super) fn addresses(&mut self, backend: &dyn Backend) -> &[String] {
+    pub(super) fn addresses(&mut self, backend: &dyn Backend, from: Station) -> &[String] {
         if self.addresses.is_empty() || self.until <= backend.now() {
-            self.addresses = self.resolve(backend);
-            // An administrator may have set another HostRecordTTL.
-            let mut resources = backend.plan.model.resources.values();
-            let ttl = resources.find_map(|resource| match &resource.parameters {
-                ResourceParameters::NetworkName { name, settings, .. }
-                    if name.eq_ignore_ascii_case(&self.name) =>
-                {
-                    Some(Duration::from_secs(settings.host_record_ttl.into()))
-                }
-                _ => None,
-            });
-            self.until = backend.now() + ttl.unwrap_or(self.ttl);
+            self.addresses = self.resolve(backend, from);
+            self.until = backend.now() + backend.outside.names().ttl(&self.name);
         }
         &self.addresses
     }
@@ -80,13 +63,13 @@ impl CachedName {
     /// Resolves the name of a resource now; `None` if it has no name, or DNS no address for it.
     #[must_use]
     pub fn of(backend: &dyn Backend, resource: &ResourceSettings) -> Option<Self> {
-        let ResourceParameters::NetworkName { name, settings, .. } = &resource.parameters else {
+        let ResourceParameters::NetworkName { name, .. } = &resource.parameters else {
             return None;
         };
         let addresses = Some(backend.outside.resolve(name)).filter(|it| !it.is_empty())?;
         Some(Self {
             addresses,
-            ttl: Duration::from_secs(settings.host_record_ttl.into()),
+            ttl: backend.outside.names().ttl(name),
         })
     }
 

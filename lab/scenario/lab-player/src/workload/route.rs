@@ -44,6 +44,7 @@ impl Route {
             Self::Name(name) => name.connect(backend, client).filter(|it| serves(it.0)),
             Self::Host(network) => {
                 let reaches = |node: &NodeId| match *network {
+                    _ if client == (*node).into() => backend.networks.has_link(client),
                     Some(it) => backend.networks.exchange_at(client, (*node).into(), it),
                     None => backend.networks.exchange(client, (*node).into()),
                 };
@@ -99,8 +100,12 @@ impl ByName {
         }
         let reach = |it: &String| Some((server_at(backend, client, it)?, it.clone()));
         let reached = match self.tries_all {
-            true => self.resolver.addresses(backend).iter().find_map(reach),
-            false => self.address_in_turn(backend).and_then(reach),
+            true => self
+                .resolver
+                .addresses(backend, client)
+                .iter()
+                .find_map(reach),
+            false => self.address_in_turn(backend, client).and_then(reach),
         };
         let (server, address) = reached.unzip();
         self.connected = address.filter(|_| self.keeps_connection);
@@ -110,13 +115,13 @@ impl ByName {
         server
     }
 
-    fn address_in_turn(&mut self, backend: &dyn Backend) -> Option<&String> {
+    fn address_in_turn(&mut self, backend: &dyn Backend, client: Station) -> Option<&String> {
         if self.untried.is_empty() || backend.now() >= self.timeout {
             self.timeout = backend.now() + CONNECT_TIMEOUT;
             self.untried.pop_front();
             if self.untried.is_empty() {
                 self.untried
-                    .extend(self.resolver.addresses(backend).iter().cloned());
+                    .extend(self.resolver.addresses(backend, client).iter().cloned());
             }
         }
         self.untried.front()
@@ -144,7 +149,9 @@ fn answering(backend: &dyn Backend, station: Station, resource: ResourceId) -> O
     let networks = &backend.networks;
     let answers = |node: &NodeId| {
         let there = Station::from(*node);
-        if networks.attached(network).contains(station) {
+        if station == there {
+            networks.is_linked(station, network)
+        } else if networks.attached(network).contains(station) {
             networks.reaches(network, station, there) && networks.reaches(network, there, station)
         } else {
             networks.exchange(station, there)

@@ -68,20 +68,35 @@ impl SqlClient {
         self.commits.get(before).is_some_and(|it| it.at < time.end)
     }
 
-    /// Checks which acknowledged writes the primary replica still has, and returns the result.
-    pub(super) fn assess(&self, suspects: Suspects<'_>, backend: &dyn Backend) -> Writes {
+    pub(super) fn saved(&self) -> usize {
+        self.commits.len()
+    }
+
+    /// Returns how many acknowledged writes the database on a node lacks.
+    pub(super) fn missing_on(&self, node: NodeId, backend: &dyn Backend) -> usize {
+        let has = self.has(node, backend);
+        self.commits.iter().filter(|it| !has(**it)).count()
+    }
+
+    /// Returns the test of whether the database on a node has a write.
+    fn has(&self, node: NodeId, backend: &dyn Backend) -> impl Fn(Commit) -> bool {
         let model = backend.outside.products().availability_group(self.server);
         // An instance writes its log through to the disk before it acknowledges.
         let is_on_disk = replicated::has_write(backend, self.server);
-        let has = |node, commit: Commit| match model {
+        move |commit| match model {
             Some(group) => group.has(node, commit),
             None => is_on_disk(commit.at),
-        };
+        }
+    }
+
+    /// Checks which acknowledged writes the primary replica still has, and returns the result.
+    pub(super) fn assess(&self, suspects: Suspects<'_>, backend: &dyn Backend) -> Writes {
+        let model = backend.outside.products().availability_group(self.server);
         let lost = self
             .path
             .clone()
             .server(backend)
-            .map(|(node, _)| self.lost(|it| has(node, it), suspects));
+            .map(|(node, _)| self.lost(self.has(node, backend), suspects));
         let why = match (self.commits.is_empty(), &lost) {
             (true, _) => Some("no write was acknowledged"),
             (_, None) if model.is_none() => Some("the instance did not answer at the end"),

@@ -90,6 +90,20 @@ pub struct Step {
     /// The steps that do its fault or action again.
     #[serde(skip)]
     pub done: Vec<SimpleStep>,
+    /// The end of its operation, if the step did not wait for that or the cluster has refused it.
+    #[serde(skip)]
+    pub ended: Option<Ended>,
+}
+
+/// The end of an operation.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Ended {
+    /// The time.
+    pub at: Millis,
+    /// Why it did not succeed.
+    pub error: Option<admin_api::Refusal>,
+    /// Whether the cluster has not even accepted it.
+    pub is_refusal: bool,
 }
 
 impl Step {
@@ -125,6 +139,7 @@ impl Step {
             at,
             until,
             true_after: None,
+            ended: None,
             detail: error,
             warning: None,
             targets: Vec::new(),

@@ -116,6 +116,7 @@ impl Evaluator<'_> {
             return Ok(());
         }
         let names = &self.view.plan().names;
+        let before = before.filter(|_| !matches!(change, NodeChange::Is(_)));
         let before = before.map(|it| format!(", before the {cause} by {}", names.of_node(it)));
         let (owner, before) = (names.of_node(owner), before.unwrap_or_default());
         refuted(format!("{name} is owned by {owner}{before}"))

@@ -16,16 +16,48 @@ use top::rcm::ResourceParameters;
 
 use super::objects::disk_guid;
 
-/// Returns the folder of the Cluster Shared Volume whose resource has this name.
+/// Returns the folder of a Cluster Shared Volume; `None` for any other disk.
+///
+/// As in Windows, volumes are numbered in the order in which they were added. A folder has the name
+/// of its resource only if that is such a number, or if the lab file mounts the volume.
 #[must_use]
-pub fn volume_path(resource: &str) -> String {
-    format!("{}\\{resource}", base::property::SHARED_VOLUMES_ROOT)
+pub fn volume_path(plan: &Plan, disk: DiskId) -> Option<String> {
+    let volumes = plan
+        .model
+        .resources
+        .values()
+        .filter_map(|it| match it.parameters {
+            ResourceParameters::PhysicalDisk {
+                disk, shared: true, ..
+            } => Some((it.group, disk, it.name.as_str())),
+            _ => None,
+        });
+    let mut volumes = Vec::from_iter(volumes);
+    volumes.sort_by_key(|it| it.0);
+    let is_mounted = |disk| {
+        plan.disks
+            .iter()
+            .any(|it| it.id == disk && it.mount.is_some())
+    };
+    let is_number = |name: &str| {
+        name.strip_prefix("Volume")
+            .is_some_and(|it| it.parse::<u16>().is_ok())
+    };
+    let (named, numbered): (Vec<_>, Vec<_>) = volumes
+        .into_iter()
+        .partition(|it| is_number(it.2) || is_mounted(it.1));
+    let free = (1..).map(|it| format!("Volume{it}"));
+    let mut free = free.filter(|name| named.iter().all(|it| it.2 != name));
+    let name = match named.iter().find(|it| it.1 == disk) {
+        Some(volume) => volume.2.to_owned(),
+        None => free.nth(numbered.iter().position(|it| it.1 == disk)?)?,
+    };
+    Some(format!("{}\\{name}", base::property::SHARED_VOLUMES_ROOT))
 }
 
 /// Describes every disk of the plan.
 pub(super) fn disks(world: &dyn Backend, objects: &[&Described]) -> Vec<DiskInfo> {
     let plan = &world.plan;
-    let path = |resource: &Described| Some(volume_path(resource.entry.name.split_once('/')?.1));
     let disk = |disk: &lab_plan::Disk| {
         let name = plan.names.of_disk(disk.id);
         let user = user(world, objects, disk.id);
@@ -40,7 +72,7 @@ pub(super) fn disks(world: &dyn Backend, objects: &[&Described]) -> Vec<DiskInfo
             block_size: disk.block_bytes,
             resource: user.map(|it| it.entry.name.clone()),
             holder: world.holder(disk.id).map(|node| plan.names.of_node(node)),
-            path: user.filter(|_| is_shared(plan, disk.id)).and_then(path),
+            path: user.and_then(|_| volume_path(plan, disk.id)),
             volume: volumes(world, disk.id).filter(|_| is_shared(plan, disk.id)),
         }
     };

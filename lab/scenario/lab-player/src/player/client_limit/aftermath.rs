@@ -47,6 +47,7 @@ impl Player<'_> {
                     .max_by_key(length);
                 why.extend(
                     longest
+                        .filter(|_| !self.hides_causes)
                         .and_then(|it| client.cause_of(it))
                         .map(|it| format!("; {it}")),
                 );

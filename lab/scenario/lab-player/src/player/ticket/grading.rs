@@ -7,7 +7,8 @@ use std::cell::OnceCell;
 use std::time::Duration;
 
 use admin_api::{Kind, ObjectRef, Operation, Value};
-use base::{GroupId, NodeId};
+use base::{GroupId, NodeId, NodeSet, NodeState, ResourceState};
+use lab_backend::observation::{NodeSeen, Observation};
 use lab_backend::serving;
 use lab_file::model::{Fault, FaultKind, NodeFault, Selector, Step};
 use lab_session::Session;
@@ -44,8 +45,8 @@ impl Standard {
     ) -> Result<Self, String> {
         let mut stored = broken.copy().ok_or(NO_COPY)?;
         let repaired: &mut Session = &mut *stored;
-        if let (Some(row), _) = play(repaired, repair, seed, true) {
-            return Err(failure_in("repair", &row));
+        if let Some(row) = play(repaired, repair, seed, true).first_problem() {
+            return Err(failure_in("repair", row));
         }
         settle(repaired);
         repaired.run_until(OUTAGE_MAX, |it| {
@@ -128,6 +129,40 @@ impl Standard {
         Ok(None)
     }
 
+    /// Describes what the author's repair puts in order and the student has left: a node, a core
+    /// resource or a service. The ticket's test does not show it, since its steps may mend it.
+    pub(super) fn left_undone(&self, copy: &mut Session) -> Option<String> {
+        settle(copy);
+        let (own, repaired) = (copy.observe(), self.repaired().observe());
+        let (plan, members) = (&copy.world().plan, members(copy)?);
+        let is_up = |seen: &NodeSeen| seen.quorate && seen.state == NodeState::Up;
+        let node = own.nodes.iter().find(|(node, seen)| {
+            members.contains(**node) && !is_up(seen) && repaired.nodes.get(node).is_some_and(is_up)
+        });
+        if let Some((node, seen)) = node {
+            let (name, state) = (plan.names.of_node(*node), seen.state.label());
+            return Some(format!("the nodes are up: {name} is {state}"));
+        }
+        let state = |seen: &Observation, id| seen.resources.get(&id)?.state();
+        let mut core = plan.model.of_group(lab_backend::CORE_GROUP);
+        let is_online = |seen, id| state(seen, id) == Some(ResourceState::Online);
+        if let Some((id, it)) = core.find(|it| !is_online(&own, it.0) && is_online(&repaired, it.0))
+        {
+            let state = state(&own, id).map_or("on several nodes", ResourceState::label);
+            return Some(format!(
+                "the core resources are online: {} is {state}",
+                it.name
+            ));
+        }
+        self.needed(copy).iter().find_map(|it| {
+            let why = it.outage(copy.world())?;
+            Some(format!(
+                "the clients of {} are served: {why}",
+                it.service.name
+            ))
+        })
+    }
+
     /// Returns the providers of the services that have clients.
     fn needed(&self, lab: &Session) -> Vec<Provider<'_>> {
         let mut providers = Provider::all(&self.services, &lab.world().plan);
@@ -161,12 +196,16 @@ impl Standard {
     }
 }
 
+/// Returns the configured nodes; `None` without a cluster.
+fn members(lab: &Session) -> Option<NodeSet> {
+    let member = lab.world().snapshot(lab.observer().quorate().first()?)?;
+    Some(middle::settings::Settings::read(&member.hive).configured())
+}
+
 /// Returns the only possible owner of a role in a cluster of several nodes.
 fn only_owner(lab: &Session, role: GroupId) -> Option<NodeId> {
-    let world = lab.world();
-    let member = world.snapshot(lab.observer().quorate().first()?)?;
-    let nodes = middle::settings::Settings::read(&member.hive).nodes;
-    let owners = (world.plan.model).possible_owners(role, nodes.keys().copied().collect());
+    let nodes = members(lab)?;
+    let owners = lab.world().plan.model.possible_owners(role, nodes);
     owners
         .first()
         .filter(|_| owners.len() == 1 && nodes.len() > 1)

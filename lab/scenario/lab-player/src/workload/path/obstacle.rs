@@ -41,6 +41,22 @@ impl Obstacle {
     pub(crate) fn expires(self) -> bool {
         matches!(self, Self::CachedRecord | Self::OfflineAddress)
     }
+
+    /// Returns a short sentence for a client that is waiting now.
+    pub(crate) fn now(self) -> &'static str {
+        match self {
+            Self::NotServing => "No node runs its service.",
+            Self::HeldIo => "Its server waits for a disk.",
+            Self::GuestNotReady => "The guest is paused or saved.",
+            Self::NoProbePort => "The address has no ProbePort.",
+            Self::AwaitsProbe => "The load balancer has not probed yet.",
+            Self::CachedRecord => "Its DNS cache has the old address.",
+            Self::OfflineAddress => "It tries an address that is offline.",
+            Self::NoRecord => "DNS gives it no working address.",
+            Self::Unreachable => "It cannot reach the server.",
+            Self::NotCompleted => "Its requests are lost or late.",
+        }
+    }
 }
 
 impl fmt::Display for Obstacle {
@@ -97,7 +113,7 @@ impl Path {
         if resolver.cached().iter().any(works) {
             return Obstacle::OfflineAddress;
         }
-        let current = resolver.resolve(backend);
+        let current = resolver.resolve(backend, self.station);
         let known = current.iter().chain(resolver.cached());
         let addresses = Vec::from_iter(known.filter_map(|it| resource_at(backend, it)));
         match () {
