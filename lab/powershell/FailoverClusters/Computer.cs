@@ -18,7 +18,9 @@ sealed class Computer(Lab lab, NodeStatus node, string server = null)
     internal Lab Lab => lab ?? throw Lab.NotRunning("no lab is up");
     internal NodeStatus Node => node;
     internal string Name => node?.Name ?? server;
-    internal bool Answers => node?.Machine is not (MachineState.Off or MachineState.Frozen);
+    internal bool Answers => node?.Machine is not (MachineState.Off or MachineState.Frozen)
+        && (node == null || node.Adapters.Any(it => it.Linked)
+            || Lab.Same(node.Name, Lab.Setting("COMPUTERNAME")));
     internal bool RunsService => node?.Machine == MachineState.Running;
 
     /// The machine of a node, or the one on which a clustered name or address is online.
@@ -46,12 +48,12 @@ sealed class Computer(Lab lab, NodeStatus node, string server = null)
         Lab.Own == null && Uri.CheckHostName(name) == UriHostNameType.Dns
             ? new(null, null, name.Split('.')[0]) : null;
 
-    /// As Find, and fails for a machine that is unknown, off or frozen.
+    /// As Find, and fails for a machine that is unknown, off, frozen or unplugged.
     internal static Computer Reach(string name) => (Find(name) ?? Unbuilt(name))
         is { Answers: true } found ? found
         : throw new ClusterCmdletException(
             $"The computer '{(Lab.IsHere(name) ? Lab.Setting("COMPUTERNAME") : name)}' cannot be "
-            + "reached: it is off or frozen, or no running lab has it.",
+            + "reached: it is off, frozen or unplugged, or no running lab has it.",
             "ComputerNotReached", ErrorCategory.ConnectionError, Lab.Unavailable);
 
     /// The cluster as this machine's own service reports it.

@@ -83,3 +83,5 @@ public enum ClusterSharedVolumeStateInfo
 {
     Unavailable = 0, Paused = 1, Direct = 2, FileSystemRedirected = 3, BlockRedirected = 4,
 }
+
+public enum VMState { Other = 1, Running = 2, Off = 3, Saved = 6, PausedCritical = 32789 }

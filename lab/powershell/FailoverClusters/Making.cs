@@ -83,6 +83,7 @@ public class NewClusterCommand : ReportingCommand
     public StringCollection IgnoreNetwork { get; set; }
 
     [Parameter]
+    [NoEffect("the disks are never added by themselves", Quiet = true)]
     public SwitchParameter NoStorage { get; set; }
 
     [Parameter]
@@ -209,13 +210,10 @@ public class NewClusterCommand : ReportingCommand
         {
             lab["nodes"][spare] = lab["nodes"][nodes[0]].DeepClone();
         }
-        if (!NoStorage)
-        {
-            var disks = Enumerable.Range(1, 3).Select(it =>
-                new KeyValuePair<string, JsonNode>("disk" + it, "1GiB"));
-            var array = new JsonObject { ["kind"] = "iscsi", ["luns"] = new JsonObject(disks) };
-            lab["storage"] = new JsonObject { ["san"] = array };
-        }
+        var disks = Enumerable.Range(1, 3).Select(it =>
+            new KeyValuePair<string, JsonNode>("disk" + it, "1GiB"));
+        var array = new JsonObject { ["kind"] = "iscsi", ["luns"] = new JsonObject(disks) };
+        lab["storage"] = new JsonObject { ["san"] = array };
         return lab;
     }
 }

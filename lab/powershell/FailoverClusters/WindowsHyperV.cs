@@ -25,7 +25,8 @@ public sealed class NodeVM
     public string VMName => Name;
     public Guid Id => Guid.Parse($"{Resource.PrivateValue("VmID")}");
     public Guid VMId => Id;
-    public string State => $"{Guest.State}";
+    public VMState State => Enum.TryParse<VMState>($"{Guest.State}", out var it) ? it
+        : VMState.Other;
     public string Status => Guest.State == GuestState.PausedCritical
         ? "Disk(s) encountered critical IO errors" : "Operating normally";
     public string ComputerName => Resource.Now.Info.Owner;

@@ -2,6 +2,9 @@
 //!
 //! Source: `pwsh -Help`. Options may be abbreviated; a first word that is not an option is a file.
 
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+
 /// A rewritten command line.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Started {
@@ -14,10 +17,12 @@ pub(super) struct Started {
 }
 
 /// Options that are followed by a value, each with the length of its shortest abbreviation.
-const WITH_VALUE: [(&str, usize); 13] = [
+const WITH_VALUE: [(&str, usize); 15] = [
     ("configurationfile", 14),
     ("configurationname", 6),
     ("custompipename", 2),
+    ("ea", 2),
+    ("encodedarguments", 8),
     ("ep", 2),
     ("executionpolicy", 2),
     ("if", 2),
@@ -46,8 +51,8 @@ fn decoding(text: &str) -> String {
         "$LooksaliveBlock = [scriptblock]::Create([Text.Encoding]::Unicode.GetString(\
          [Convert]::FromBase64String('{text}'))); \
          $LooksaliveInput = [Microsoft.FailoverClusters.PowerShell.StandardInput]::For(\
-         $LooksaliveBlock); if ($null -eq $LooksaliveInput) {{ . $LooksaliveBlock }} \
-         else {{ $LooksaliveInput | . $LooksaliveBlock }}"
+         $LooksaliveBlock); if ($null -eq $LooksaliveInput) {{ . $LooksaliveBlock @args }} \
+         else {{ $LooksaliveInput | . $LooksaliveBlock @args }}"
     )
 }
 
@@ -89,7 +94,10 @@ fn replaced(first: &str, arguments: &[String]) -> Option<Started> {
             [&command("-CommandWithArgs", text), rest].concat()
         }
         [option, text, rest @ ..] if is(option, "encodedcommand", 1) || is(option, "ec", 2) => {
-            [rest, &command("-Command", &decoding(text))].concat()
+            // It stays encoded: PowerShell then binds its arguments, and reports warnings as XML.
+            let whole = format!("{import}; {}", decoding(text));
+            let bytes = Vec::from_iter(whole.encode_utf16().flat_map(u16::to_le_bytes));
+            [&own(&["-EncodedCommand", &STANDARD.encode(bytes)]), rest].concat()
         }
         [option, ..] if is(option, "version", 1) => arguments.to_vec(),
         _ => return None,
@@ -165,9 +173,17 @@ mod tests {
 
     #[test]
     fn no_other_way_to_give_a_command_goes_without_ours() {
-        for line in ["-ep Bypass -ec MQA=", "-e MQA= -NoProfile", "-cwa $args 1"] {
+        assert!(started("-cwa $args 1").0.contains(" . '/m/first.ps1'; "));
+        for line in [
+            "-ep Bypass -ec MQA=",
+            "-e MQA= -NoProfile",
+            "-ea MQA= -e MQA=",
+        ] {
             let (changed, script) = started(line);
-            assert!(changed.contains(" . '/m/first.ps1'; "), "{changed}");
+            let mut words = changed.split(' ').skip_while(|it| *it != "-EncodedCommand");
+            let mut bytes = STANDARD.decode(words.nth(1).unwrap()).unwrap();
+            bytes.retain(|it| *it != 0);
+            assert!(bytes.starts_with(b". '/m/first.ps1'; "), "{changed}");
             assert_eq!(script, None);
         }
     }
