@@ -19,6 +19,7 @@ pub const STYLE: &str = concat!(
     include_str!("../web/lists.css"),
     include_str!("../web/dialogs.css"),
     include_str!("../web/start.css"),
+    include_str!("../web/orders.css"),
     include_str!("../web/layout.css"),
 );
 
@@ -31,15 +32,16 @@ macro_rules! modules {
 /// Our ES modules, by the names of their files.
 #[rustfmt::skip]
 const MODULES: &[(&str, &str)] = modules![
-    "administered", "audit", "axis", "backend", "builder", "cables", "cards", "clusters",
-    "commands", "cuts", "details", "dialogs", "editing", "editor", "eventlog", "faults", "fields",
-    "files", "forms", "grid", "header", "health", "history", "icons", "keys", "lanes", "latency",
-    "layout", "lesson", "link", "list", "lists", "live", "lost", "main", "map", "mechanism", "menu",
-    "notebook", "objects", "operations", "parts", "picture", "player", "policies", "popup",
-    "properties", "question", "quorum", "recording", "report", "runs", "scrubber", "settings",
-    "shapes", "sheet", "start", "storage", "store", "story", "summary", "svg", "text", "ticket",
-    "timeline", "transport", "tree", "ui", "validation", "votes", "why", "wizards", "work",
-    "workspace",
+    "actions", "acts", "audit", "axis", "backend", "builder", "cables", "cards", "chips", "clients",
+    "commands", "cuts", "details", "dialogs", "dropped", "editing", "editor", "eventlog", "faults",
+    "fields", "files", "forms", "grid", "header", "health", "history", "icons", "items", "keeping",
+    "keys", "lanes", "latency", "layout", "lesson", "link", "list", "lists", "live", "lost", "main",
+    "map", "mechanism", "menu", "notebook", "objects", "operations", "orders", "outcomes", "parts",
+    "picture", "places", "player", "policies", "popup", "properties", "queries", "question",
+    "quorum", "recording", "report", "requests", "runs", "scrubber", "settings", "shapes", "sheet",
+    "stage", "start", "storage", "store", "story", "summary", "svg", "text", "ticket", "timeline",
+    "tour", "transport", "tree", "ui", "validation", "votes", "waits", "watched", "why", "wizards",
+    "work", "workspace", "zones",
 ];
 
 macro_rules! vendored {

@@ -1,7 +1,7 @@
 // The parts of the administration API (schemas/admin-1.schema.json) that the page uses, and the menus
 // and sheets that are made of them.
 
-import type { Act, Scene, View } from "./types.js";
+import type { Scene, View } from "./types.js";
 
 export type Properties = Record<string, string | number | string[] | { bytes: string }>;
 export interface Named { name: string; state?: string; properties?: Properties; private?: Properties }
@@ -34,6 +34,8 @@ export interface Cluster {
 export interface Status {
   votes?: { have: number; needed: number; total: number };
   voters?: { nodes: string[]; witness: boolean };
+  /** The votes after one more loss, of a node or else of the witness. */
+  losses: { node?: string; have: number; is_survived: boolean }[];
   witness?: { state?: string };
   nodes: { name: string; quorate: boolean }[];
 }
@@ -57,22 +59,18 @@ export interface Reply {
 
 export interface Target { kind: string; name?: string }
 
-/** One click, as `page::manager::Action`, with its sentence in the list of actions. */
-export interface Click { text: string; requests: { do: string; [key: string]: unknown }[]; seconds?: number; label?: string }
-/** An administered lab. A running one has no text. */
-export interface Managed {
-  title: string;
-  lab: string;
-  seed: number;
-  /** The run of the scenario in which the history begins, at the time `until`. */
-  start?: { acts: Act[]; seed?: string; deed?: [number, string]; until: number };
-  history: Click[];
-  ticket?: Ticket;
-  /** It is one of the reader's own clusters. */
-  isOwn?: boolean;
+/** An action, before it has a time. */
+export interface Click {
+  /** Its cmdlets, and its sentence in the list of actions. */
+  text: string;
+  label?: string;
+  requests: { do: string; [key: string]: unknown }[];
+  seconds?: number;
+  /** It changes nothing, and prints something. */
+  isRead?: boolean;
+  /** What takes it back in a running lab, if it fails halfway. */
+  rollback?: Click;
 }
-/** With the outcome of each click, and the time at which it began. */
-export interface Manager extends Managed { outcomes: Reply[]; times: number[] }
 
 /** An entry of a menu: a submenu, a sheet, a click or a tool of the page. */
 export interface Entry {
@@ -83,8 +81,7 @@ export interface Entry {
   entries?: Entry[];
   sheet?: (cluster: Cluster, scene: Scene) => Sheet | undefined;
   click?: Click;
-  /** The click as a fault or a step of a lab file, if it has such a form. */
-  fault?: string;
+  /** The click as a step of a lab file, if the task of a lesson takes it. */
   step?: string;
   /** What the reader has to confirm first. */
   warning?: string;

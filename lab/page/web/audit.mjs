@@ -3,16 +3,13 @@
 /** @import { Audit, Finding } from "./types.js" */
 import { useState } from "preact/hooks";
 import { request } from "./backend.mjs";
-import { Download, closeDialog, showError } from "./dialogs.mjs";
-import { editLab } from "./editing.mjs";
+import { Download, closeDialog } from "./dialogs.mjs";
 import { encoded, filesOf } from "./files.mjs";
 import { Shell } from "./parts.mjs";
 import { go } from "./player.mjs";
 import { openLab } from "./runs.mjs";
 import { busy, data, state, update } from "./store.mjs";
 import { Verdict, html, submitted, withCode } from "./ui.mjs";
-import { explainFiles } from "./why.mjs";
-import { isWorkFile, openWork } from "./work.mjs";
 
 const RELEASES = ["2008", "2008r2", "2012", "2012r2", "2016", "2019", "2022", "2025"];
 const COMMANDS = `Get-Cluster | fl *; Get-ClusterQuorum | fl *; Get-ClusterNode | fl *; Get-ClusterNetwork | fl *
@@ -20,7 +17,7 @@ Get-ClusterNetworkInterface | fl *; Get-ClusterGroup | fl *; Get-ClusterResource
 Get-ClusterResource | Get-ClusterOwnerNode | fl *`;
 
 /** @param {Audit} audit */
-async function showAsListed(audit) {
+export async function showAsListed(audit) {
   await openLab(audit.lab, { teach: false }, { audit });
   go(Infinity);
 }
@@ -38,22 +35,6 @@ const auditFiles = (files, generation) => busy("Auditing: every failure is simul
   closeDialog();
   await showAsListed(audit);
 });
-
-/**
- * Opens the files that are dropped on the page: a lab file in the builder, saved work, logs as their
- * incidents, and anything else as listings to audit.
- * @param {DragEvent} event
- */
-export async function openDropped(event) {
-  const files = [...event.dataTransfer?.files ?? []];
-  if (!files.length) return;
-  event.preventDefault();
-  const text = files.length === 1 && /\.ya?ml$/i.test(files[0].name) && await files[0].text();
-  if (text) return editLab(text);
-  if (files.length === 1 && isWorkFile(await files[0].slice(0, 200).text().catch(() => ""))) return openWork(files[0].name, await files[0].text());
-  const error = await explainFiles(files) && await auditFiles(files);
-  if (error) showError(error);
-}
 
 export const auditSample = () => auditFiles([new File([data.offers?.listing ?? ""], "sample.txt")]);
 
@@ -90,7 +71,7 @@ function FindingItem({ audit, finding: { fails, fix, change, lab }, at }) {
 
 /** @param {{ audit: Audit }} props */
 export function AuditResult({ audit }) {
-  const { cluster, verdict, findings } = audit.report;
+  const { cluster, verdict, findings, broken = [] } = audit.report;
   const isPartial = verdict === "passed" && findings.length > 0;
   const list = (/** @type {boolean} */ fails) => html`<ol>${findings.map((finding, at) =>
     finding.fails === fails && html`<${FindingItem} audit=${audit} finding=${finding} at=${at} />`)}</ol>`;
@@ -98,6 +79,7 @@ export function AuditResult({ audit }) {
     <h2 id="audit-title">Audit of ${cluster}: ${isPartial
       ? html`<b class="unsure">survives some failures, not all</b>` : html`<${Verdict} is=${verdict} />`}</h2>
     <p>${audit.reason.replace(/^./, (first) => first.toUpperCase())}.</p>
+    ${broken.length > 0 && html`<div id="broken" class="callout bad"><b>Broken now</b>${broken.map((it) => html`<p>${withCode(it.text)}</p>`)}</div>`}
     ${verdict === "failed" && list(true)}
     ${findings.some((it) => !it.fails) && html`<p><b>${audit.others}</b></p>${list(false)}`}
     ${audit.closing.map((it) => html`<p class="small">${withCode(it)}</p>`)}

@@ -63,14 +63,14 @@ function interpolate(value, from, to) {
 }
 
 /**
- * The axis of all these runs, between two places.
- * @type {(runs: Run[], left: number, right: number) => Axis}
+ * The axis of all these runs, between two places. If `isWhole`, it has no breaks.
+ * @type {(runs: Run[], left: number, right: number, isWhole?: boolean) => Axis}
  */
-export function axis(runs, left, right) {
+export function axis(runs, left, right, isWhole) {
   const last = Math.max(1, ...runs.map((it) => it.frames.at(-1)?.at ?? 0));
   // A lab without a report goes on, and may have been watched only from some time on.
   const [start, end] = runs[0].report ? [0, last] : [runs[0].frames[0].at, last + FUTURE];
-  return axisOver(busyTimes(runs), { start, last, end }, left, right);
+  return axisOver(isWhole ? [{ from: start, to: last }] : busyTimes(runs), { start, last, end }, left, right);
 }
 
 /**

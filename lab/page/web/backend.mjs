@@ -104,7 +104,7 @@ export const request = module ? inPage(module)
  */
 export async function warmUp() {
   for (const { text } of module && data.teach ? data.labs : []) {
-    if (state.busy || state.manager) return;
-    await request("play", { lab: text, acts: [], until: 0 });
+    if (state.busy || state.request.acts.length) return;
+    await request("play", { lab: text });
   }
 }

@@ -1,10 +1,10 @@
 // The forms that add, change and remove the objects of a lab.
 
 /** @import { Draft, LabObject, Property, View } from "./types.js" */
+import { canUndo, undo } from "./actions.mjs";
 import { applyChange, startEmpty } from "./editing.mjs";
-import { undo } from "./runs.mjs";
 import { state } from "./store.mjs";
-import { html, submitted, valueOf } from "./ui.mjs";
+import { html, submitted } from "./ui.mjs";
 
 /** @type {Record<string, string>} */
 const ROLE_TYPES = {
@@ -46,7 +46,11 @@ function valueInEffect({ kind, name }, property) {
 function Field({ of, property: { name: property, value, choices } }) {
   const { kind, name } = of;
   const unset = value ? "reset" : valueInEffect(of, property);
-  const onChange = (/** @type {Event} */ event) => applyChange({ do: "set", kind, name, property, value: valueOf(event) });
+  const onChange = async (/** @type {{ currentTarget: HTMLInputElement }} */ { currentTarget: input }) => {
+    await applyChange({ do: "set", kind, name, property, value: input.value });
+    // After a refusal the file has the old value.
+    if (input.matches("input")) input.value = input.defaultValue;
+  };
   const common = { "aria-label": `${property} of ${name}`, name: property, onChange };
   const isWitness = property === "Witness";
   const options = [...new Set([...(isWitness ? [] : [""]), ...choices, value])];
@@ -88,7 +92,7 @@ export function Builder({ draft }) {
   const sites = draft.objects.filter((it) => it.kind === "site");
   return html`<section id="builder" aria-labelledby="builder-title">
     <div class="bar"><h2 id="builder-title">Build the cluster</h2><div class="options">
-      <button disabled=${!state.undo.length} onClick=${undo}>Undo</button>
+      <button disabled=${!canUndo()} onClick=${undo}>Undo</button>
       <button onClick=${() => applyChange({ do: "clear-scenario" })}>Clear the scenario</button>
       <button onClick=${startEmpty}>Start empty</button></div></div>
     ${!draft.objects.length ? html`<p>Correct the lab file first: it is not valid YAML.</p>` : html`

@@ -3,11 +3,9 @@
 /** @import { Bar, Cable, Layout, Line, NetworkFault, Scene, Status, View } from "./types.js" */
 import { cutLinks, cutsOf } from "./cuts.mjs";
 import { copyStatus, networkStatus, routerStatus } from "./health.mjs";
+import { networkName, networkUse } from "./objects.mjs";
 import { icon, ink, label, path, rectangle, selectable, textWidth } from "./shapes.mjs";
 import { html } from "./ui.mjs";
-
-/** @type {Record<string, string>} */
-export const CLUSTER_USE = { clients: "Cluster and Client", cluster: "Cluster Only", none: "None" };
 
 const [SOFT, WIRE] = ["var(--soft)", "var(--wire)"];
 
@@ -56,16 +54,16 @@ function gap(line) {
 
 /**
  * The title of a bar, above the cables that cross it. A fault takes the place of the details.
- * @type {(kind: string, bar: Bar, details: string[], status: Status) => View}
+ * @type {(kind: string, bar: Bar, details: string[], status: Status, title?: string) => View}
  */
-function barTitle(kind, { name, x, y, width }, details, status) {
+function barTitle(kind, { name, x, y, width }, details, status, title = name) {
   const isHurt = status.health !== "good";
-  const nameWidth = Math.min(textWidth(name, 13, true) + 6, width * 0.6);
+  const nameWidth = Math.min(textWidth(title, 13, true) + 6, width - 20);
   const room = width - nameWidth - 28;
   const fitting = details
     .map((_, at) => details.slice(0, at + 1).join(" · "))
     .findLast((it) => textWidth(it, 11) < room);
-  const text = isHurt ? status.word : (fitting ?? "");
+  const text = isHurt ? [status.word, status.word.split(":")[0]].find((it) => textWidth(it, 11, true) <= room) ?? "" : (fitting ?? "");
   const box = {
     x,
     y: y - 18,
@@ -77,7 +75,7 @@ function barTitle(kind, { name, x, y, width }, details, status) {
     ${rectangle({ ...box, width, height: 21 }, { fill: "none", "pointer-events": "all" })}
     ${rectangle(box, { fill: "var(--ground)", "fill-opacity": 0.85 })}
     ${icon(status.health, x + 1, y - 10, 12)}
-      ${label(name, x + 17, y - 10, { bold: true, room: nameWidth })}
+      ${label(title, x + 17, y - 10, { bold: true, room: nameWidth })}
     ${label(
       text,
       x + 17 + nameWidth,
@@ -97,8 +95,8 @@ export function networkTitles({ run: { topology }, now }, { networks, routers })
         routerStatus(now, at),
       ),
     ),
-    topology.networks.map(({ name, subnet, role }, at) =>
-      barTitle("network", networks[at], [subnet, CLUSTER_USE[role]], networkStatus(now, name)),
+    topology.networks.map((it, at) =>
+      barTitle("network", networks[at], [it.subnet, networkUse(now, it)], networkStatus(now, it.name), networkName(now, it.name)),
     ),
   ];
 }
@@ -189,12 +187,10 @@ function route({ uplinks }, from, to) {
  * @type {(scene: Scene, layout: Layout) => View}
  */
 export function heartbeats(scene, layout) {
-  const {
-    run: { topology, members },
-    now,
-  } = scene;
+  const { run: { topology }, now } = scene;
+  const members = layout.stations.filter((it) => it.kind === "node").map((it) => it.name);
   const isUsed = (/** @type {Cable} */ { to }) =>
-    topology.networks.some((it) => it.name === to && it.role !== "none");
+    topology.networks.some((it) => it.name === to && networkUse(now, it) !== "None");
   const of = (/** @type {string} */ node) => {
     const own = layout.cables.filter((it) => it.kind === "node" && it.from === node && isUsed(it));
     const working = own.filter(

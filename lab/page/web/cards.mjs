@@ -1,17 +1,21 @@
 // The boxes of the picture: nodes with their roles, other machines, disks and the witness.
 
 /** @import { Box, CardStyle, Machine, Role, Run, Scene, Status, View } from "./types.js" */
+import { GAP, chips } from "./chips.mjs";
+import { islandsOf } from "./clients.mjs";
 import * as health from "./health.mjs";
 import { drawnGlyph } from "./icons.mjs";
 import { partitionOf } from "./recording.mjs";
-import { background, flow, icon, ink, label, rectangle, selectable, textWidth } from "./shapes.mjs";
-import { counted, gibibytes } from "./text.mjs";
+import { background, icon, ink, label, rectangle, selectable, textWidth } from "./shapes.mjs";
+import { gibibytes } from "./text.mjs";
 import { html } from "./ui.mjs";
 
 const SOFT = "var(--soft)";
-const [PADDING, GAP, TILE, NOTE_LINE] = [7, 3, 15, 15];
+const NOTE_LINE = 15;
 /** Replicas in a node. */
 const REPLICAS_MAX = 2;
+/** The least width of a guest's chip, with which four hosts have two columns on a laptop. */
+const GUEST_WIDTH = 86;
 
 /** @type {Record<string, string>} */
 export const MACHINES = { member: "server", controller: "domain controller" };
@@ -22,11 +26,16 @@ export const WITNESSES = {
   cloud: "cloud witness",
 };
 
+/** @type {WeakMap<Run, { roles: number, replicas: number }>} */
+const knownPeaks = new WeakMap();
+
 /**
  * The most that any node holds at any time.
  * @type {(run: Run) => { roles: number, replicas: number }}
  */
-function peakLoad({ frames, snapshots }) {
+export function peakLoad(run) {
+  const [{ frames, snapshots }, known] = [run, knownPeaks.get(run)];
+  if (known) return known;
   /** @type {Map<string, number>} */
   const loads = new Map();
   const [peak, replicated] = [{ roles: 0, replicas: 0 }, new Set()];
@@ -41,132 +50,32 @@ function peakLoad({ frames, snapshots }) {
     }
     peak.roles = Math.max(peak.roles, ...loads.values());
   });
+  knownPeaks.set(run, peak);
   return peak;
 }
 
 /**
- * The measures of a node's box. They hold for a whole run, so that the picture does not jump.
- * @type {(run: Run, width: number) => CardStyle}
+ * The measures of a node's box, with at most so many rows of roles. They hold while roles move, so
+ * that the picture does not jump.
+ * @type {(scene: Scene, width: number, rowsMax: number) => CardStyle}
  */
-export function cardStyle(run, width) {
-  const {
-    members: { length: nodes },
-    topology: { groups, machines },
-  } = run;
-  const font = nodes <= 8 && groups.length <= 24 ? 13 : 11;
-  const [peak, isField, chip, line] = [peakLoad(run), nodes > 16, font > 11 ? 22 : 15, font + 3];
+export function cardStyle({ run, now }, width, rowsMax) {
+  const [{ groups, machines }, nodes, peak] = [run.topology, now.cluster.members.length, peakLoad(run)];
+  const isDense = nodes > 8 || peak.roles * 25 > rowsMax * 22;
+  const [font, chip, padding] = [isDense ? 11 : 13, isDense ? 15 : 22, width < 130 ? 4 : 7];
+  const longest = groups.reduce((most, it) => Math.max(most, it.core ? 0 : textWidth(it.name, 11) + 20), GUEST_WIDTH);
+  const columns = isDense ? Math.max(1, Math.floor((width - 2 * padding + GAP) / (longest + GAP))) : 1;
   const style = {
-    font, line, chip,
+    font, chip, padding, columns,
+    line: font + 3,
+    rows: Math.max(1, Math.min(rowsMax, Math.ceil(peak.roles / columns))),
     isWide: width >= 170,
-    hasNote: !isField,
-    hasMemory: !isField && machines.some((it) => it.memory) && groups.some((it) => it.memory),
-    replicas: isField ? 0 : Math.min(peak.replicas, REPLICAS_MAX),
+    hasNote: !isDense || peak.roles < 2,
+    hasMemory: nodes <= 8 && machines.some((it) => it.memory) && groups.some((it) => it.memory),
+    replicas: nodes > 16 ? 0 : Math.min(peak.replicas, REPLICAS_MAX),
   };
-  const head = (font > 11 ? 32 : 21) + line * (Number(!style.isWide) + Number(style.hasMemory) + 2 * style.replicas);
-  const [listed, most] = [Math.max(1, peak.roles) * (chip + GAP), isField ? 32 : nodes > 8 ? 36 : 150];
-  const tiled = Math.ceil(peak.roles / Math.max(1, Math.floor((width - 2 * PADDING) / TILE))) * TILE;
-  const body = listed <= most ? listed : Math.min(most, Math.max(tiled, chip + GAP));
-  return { ...style, head, body, height: head + body + (style.hasNote ? NOTE_LINE : PADDING - GAP) };
-}
-
-/** @type {(name: string, status: Status, isCore: boolean) => Record<string, unknown>} */
-const chipAttributes = (name, { health, word }, isCore) => ({
-  ...selectable("group", name),
-  class: ["chip", (health === "good" || word === "split brain") && "online", isCore && "core"]
-    .filter(Boolean)
-    .join(" "),
-  "data-health": health,
-});
-
-/** @type {(scene: Scene, role: Role, box: Box, style: CardStyle) => View} */
-function chip({ now }, { name, core }, box, { font }) {
-  const status = health.roleStatus(now, name);
-  const [y, room, isGood] = [box.y + box.height / 2, box.width - font - 17, status.health === "good"];
-  const left = room - textWidth(status.word, font - 1) - 4;
-  const hasWord = textWidth(name, font * (isGood ? 1 : 0.85), !core) <= left;
-  return html`<g key=${name} ...${chipAttributes(name, status, core)}>
-    <title>${name} ${status.word}</title>
-    ${rectangle(box, { rx: 5, fill: isGood ? "var(--page)" : background(status.health), stroke: isGood ? undefined : ink(status.health) })}
-    ${icon(status.health, box.x + 5, y, font)}
-    ${label(name, box.x + font + 11, y, { size: font, bold: !core && font > 11, room: hasWord ? left : room + 4 })}
-    ${hasWord && label(status.word, box.x + box.width - 6, y, { size: font - 1, anchor: "end", fill: ink(status.health) })}</g>`;
-}
-
-/** @type {(name: string, box: Box, style: CardStyle) => View} Where a role ran before its node was lost. */
-const formerPlace = (name, box, { font }) => html`<g key="former ${name}" class="former" pointer-events="none">
-  ${rectangle(box, { rx: 5, fill: "none", stroke: "var(--wire)", "stroke-dasharray": "3 3" })}
-  ${label(`${name} was here`, box.x + 8, box.y + box.height / 2, { size: font, fill: SOFT, room: box.width - 12 })}</g>`;
-
-/**
- * Roles as icons alone, the worst first, where their names do not fit.
- * @type {(scene: Scene, roles: Role[], box: Box) => View}
- */
-function tiles({ now }, roles, box) {
-  const across = (/** @type {number} */ size) => Math.max(1, Math.floor(box.width / size));
-  const fitting = (/** @type {number} */ size) =>
-    across(size) * Math.max(1, Math.floor(box.height / size));
-  const size = [TILE, 13, 11, 9].find((it) => fitting(it) >= roles.length) ?? 11;
-  const [columns, room] = [across(size), fitting(size)];
-  const all = roles
-    .map((role) => ({ role, status: health.roleStatus(now, role.name) }))
-    .sort(
-      (a, b) => health.SEVERITY.indexOf(a.status.health) - health.SEVERITY.indexOf(b.status.health),
-    );
-  const shown = all.length > room ? all.slice(0, Math.max(0, room - 3)) : all;
-  const x = (/** @type {number} */ at) => box.x + (at % columns) * size;
-  const y = (/** @type {number} */ at) => box.y + (Math.floor(at / columns) + 0.5) * size;
-  return [
-    shown.map(
-      ({ role: { name, core }, status }, at) => html`
-      <g key=${name} ...${chipAttributes(name, status, core)} tabindex="-1"><title>${name} ${status.word}</title>
-        ${icon(status.health, x(at), y(at), size - 2)}</g>`,
-    ),
-    shown.length < all.length &&
-      label(`+${all.length - shown.length}`, x(shown.length), y(shown.length), { size: 11, kind: "rest" }),
-  ];
-}
-
-/** @type {(scene: Scene, roles: Role[], former: string[], box: Box, style: CardStyle) => View} */
-function stack(scene, roles, former, box, style) {
-  const room = Math.floor(box.height / (style.chip + GAP));
-  if (roles.length > room) return tiles(scene, roles, box);
-  const place = (/** @type {number} */ at) => ({ ...box, y: box.y + at * (style.chip + GAP), height: style.chip });
-  return [roles.map((role, at) => chip(scene, role, place(at), style)),
-    roles.length + former.length <= room && former.map((name, at) => formerPlace(name, place(roles.length + at), style))];
-}
-
-/**
- * The roles that no node owns, in one line.
- * @type {(scene: Scene, roles: Role[], box: Box, style: CardStyle) => View}
- */
-export function unowned(scene, roles, box, style) {
-  const [title, y] = ["No owner node:", box.y + box.height / 2];
-  const left = textWidth(title, 13, true) + 6;
-  const widthsWith = (/** @type {string} */ more) =>
-    roles.map((it) => textWidth(it.name + more, style.font, !it.core) + 36);
-  const widths = widthsWith(
-    flow(widthsWith(" · Offline"), box.width - left).at(-1)?.line ? "" : " · Offline",
-  );
-  const places = flow(widths, box.width - left);
-  const height = Math.min(style.chip, box.height - 2);
-  const row = { x: box.x + left, y: y - TILE / 2, width: box.width - left, height: TILE };
-  const names = counted(roles.map((it) => it.name));
-  const room = Math.min(textWidth(names, 13) + 8, row.width / 2);
-  return html`<g class="unowned">${label(title, box.x, y, { bold: true, fill: ink("bad") })}
-    ${
-      places.at(-1)?.line || widths[0] > row.width
-        ? [label(names, row.x, y, { room: room - 6 }),
-          tiles(scene, roles, { ...row, x: row.x + room, width: row.width - room })]
-        : roles.map((role, at) =>
-            chip(
-              scene,
-              role,
-              { x: row.x + places[at].x, y: y - height / 2, width: widths[at] - 6, height },
-              style,
-            ),
-          )
-    }
-  </g>`;
+  const head = (isDense ? 21 : 32) + style.line * (Number(!style.isWide) + Number(style.hasMemory) + 2 * style.replicas);
+  return { ...style, head, height: head + style.rows * (chip + GAP) + (style.hasNote ? NOTE_LINE : 1) };
 }
 
 /** @type {(scene: Scene, total: number, roles: Role[], box: Box, size: number) => View} */
@@ -179,8 +88,8 @@ function memory({ now }, total, roles, box, size) {
     running.reduce((sum, it) => sum + it.memory, 0),
   );
   const bar = { ...box, y: box.y + box.height - 3, height: 3 };
-  const ofAll = box.width > 130 ? ` of ${gibibytes(total)}` : "";
-  const text = `${gibibytes(total - used)}${ofAll} GiB free`;
+  const free = gibibytes(total - used);
+  const text = [`${free} of ${gibibytes(total)} GiB free`, `${free} GiB free`];
   return html`<g class="memory">${rectangle(bar, { fill: "var(--line)" })}
     ${rectangle({ ...bar, width: (box.width * used) / total }, { fill: SOFT })}
     ${label(text, box.x, box.y + box.height / 2 - 3, { size, room: box.width, fill: SOFT })}</g>`;
@@ -195,8 +104,8 @@ const replicas = ({ now }, node, { x, y, width: room }, style) =>
       const [is, state] = (it?.replicas?.[node] ?? "").split(", ");
       const isWell = is === "PRIMARY" || state?.startsWith("SYNCHRONIZ");
       const text = { size: style.font - 2, room, fill: isWell ? SOFT : ink("warning") };
-      return html`<g class="replica">${label(`${role}: ${is}`, x, y + 2 * at * style.line, text)}
-      ${state && label(state, x, y + (2 * at + 1) * style.line - 2, text)}</g>`;
+      return html`<g class="replica">${label([`${role}: ${is}`, `${role}: ${is.toLowerCase()}`, is], x, y + 2 * at * style.line, text)}
+      ${state && label([state, state.toLowerCase(), state.toLowerCase().replace("synchronizing", "syncing")], x, y + (2 * at + 1) * style.line - 2, text)}</g>`;
     });
 
 /** @type {(letter: string, box: Box, y: number) => View} */
@@ -224,53 +133,61 @@ function outline(box, { health }) {
 }
 
 /** @type {(name: string, status: Status, box: Box, style: CardStyle) => View} */
-function nodeTitle(name, { health, word }, box, { font, line, isWide }) {
+function nodeTitle(name, { health, word }, box, { font, line, isWide, padding }) {
   const [size, y] = font > 11 ? [16, box.y + 17] : [12, box.y + 12];
-  const [left, right, state] = [box.x + PADDING, box.x + box.width - PADDING, { size: font, kind: "state", bold: true, fill: ink(health) }];
+  const [left, right, state] = [box.x + padding, box.x + box.width - padding, { size: font, kind: "state", fill: ink(health) }];
+  const words = [word, word.replace(/.*, /, "")];
   if (!isWide) {
     return [icon(health, left, y, size - 1), label(name, left + size + 3, y, { size, bold: true, room: right - left - size - 3 }),
-      label(word, left, y + line, { ...state, size: font - 1, room: right - left })];
+      label(words, left, y + line, { ...state, size: font - 1, bold: box.width > 100, room: right - left })];
   }
-  const room = Math.min(textWidth(word, font, true), (right - left) * 0.55);
-  return [drawnGlyph("node", left + 2, y, size + 1), label(name, left + size + 10, y, { size, bold: true, room: right - left - room - 2 * size - 16 }),
-    label(word, right - size - 4, y, { ...state, anchor: "end", room }), icon(health, right - size + 1, y, size - 1)];
+  const free = right - left - 2 * size - 18;
+  const room = Math.min(textWidth(word, font, true), Math.max(free - textWidth(name, size, true), textWidth(words[1], 11, true)));
+  return [drawnGlyph("node", left + 2, y, size + 1), label(name, left + size + 10, y, { size, bold: true, room: free - room + 2 }),
+    label(words, right - size - 4, y, { ...state, bold: true, anchor: "end", room }), icon(health, right - size + 1, y, size - 1)];
 }
+
+/** @type {(scene: Scene, name: string) => string | undefined} Its letter, where no island shows its side. */
+const badgeOf = (scene, name) => (islandsOf(scene) ? undefined : partitionOf(scene.now, name));
 
 /** @type {(scene: Scene, machine: Machine, roles: Role[], box: Box, style: CardStyle) => View} */
 export function nodeCard(scene, machine, roles, box, style) {
-  const [{ run, now }, { name }, { font, line }] = [scene, machine, style];
+  const [{ run, now }, { name }, { font, line, padding }] = [scene, machine, style];
   const [status, quorum] = [health.nodeStatus(now, name), health.quorumStatus(now, name)];
-  const [partition, isOn] = [partitionOf(now, name), now.nodes[name]?.life !== "off"];
-  const inner = { x: box.x + PADDING, width: box.width - 2 * PADDING };
+  const [partition, isOn] = [badgeOf(scene, name), now.nodes[name]?.life !== "off"];
+  const inner = { x: box.x + padding, width: box.width - 2 * padding };
   const replicasAt = box.y + style.head - 2 * style.replicas * line;
-  const noteAt = box.y + box.height - 9;
+  const note = quorum && quorum.health !== "good" ? quorum : undefined;
+  // Without a line of its own, the note takes the last row of roles.
+  const rows = style.rows - Number(!style.hasNote && Boolean(note) && style.rows > 1);
   const former = status.health !== "bad" ? []
     : run.topology.groups.filter((it) => !it.core && now.formerOwners[it.name] === name && now.groups[it.name] && !roles.includes(it));
-  return html`<g key=${name} class="card ${status.health === "bad" ? "off" : ""}" data-node=${name}
+  return html`<g key=${name} class="card ${status.health === "bad" ? "off" : ""}" data-node=${name} data-state=${status.word}
     data-health=${status.health} data-quorum=${quorum?.health}>
     <g class="name" ...${selectable("node", name)}>
       ${outline(box, status)}${nodeTitle(name, status, box, style)}
-      ${style.hasNote && quorum && quorum.health !== "good" && label(quorum.word, inner.x, noteAt,
-        { size: font - 1, kind: "quorum", fill: ink(quorum.health), room: inner.width - (partition ? box.width > 150 ? 50 : 15 : 0) })}
-      ${partition && partitionBadge(partition, box, style.hasNote ? noteAt : box.y + 11)}
+      ${note && (style.hasNote || rows < style.rows) && label([note.word, note.short ?? note.word], inner.x, box.y + box.height - 9,
+        { size: font - 1, kind: "quorum", fill: ink(note.health), room: inner.width - (partition && box.width > 150 ? 50 : 0) })}
+      ${partition && partitionBadge(partition, box, box.width > 150 ? box.y + box.height - 9 : box.y + 11)}
       ${isOn && style.hasMemory && machine.memory &&
-        memory(scene, machine.memory, roles, { ...inner, y: replicasAt - line - (font > 11 ? 3 : 1), height: line }, font - 2)}
+        memory(scene, machine.memory, roles, { ...inner, y: replicasAt - line - (font > 11 ? 3 : 1), height: line }, 11)}
       ${isOn && replicas(scene, name, { ...inner, y: replicasAt + line / 2 - 2, height: 0 }, style)}
     </g>
-    ${stack(scene, roles, former.map((it) => it.name), { ...inner, y: box.y + style.head, height: style.body }, style)}
+    ${chips({ ...scene, node: name }, roles, former.map((it) => it.name), { ...inner, y: box.y + style.head, height: 0 }, rows, style)}
   </g>`;
 }
 
 /**
  * A box that is no node: its icon, its name, and a line of `words` about it.
- * @type {(glyph: string, name: string, words: string, status: Status, box: Box) => View}
+ * @type {(glyph: string, name: string, words: string | string[], status: Status, box: Box) => View}
  */
 function smallBox(glyph, name, words, status, box) {
-  const x = box.x + (box.width > 120 ? 32 : 8);
+  const hasGlyph = box.width >= Math.max(146, textWidth(name, 11, true) + 54);
+  const x = box.x + (hasGlyph ? 32 : 7);
   const [room, isQuiet] = [box.x + box.width - x - 5, status.health === "good"];
   return [
     outline(box, status),
-    box.width > 120 && drawnGlyph(glyph, box.x + 7, box.y + box.height / 2, 19),
+    hasGlyph && drawnGlyph(glyph, box.x + 7, box.y + box.height / 2, 19),
     label(name, x, box.y + 13, { bold: true, room: room - 17 }),
     icon(status.health, box.x + box.width - 19, box.y + 12, 13),
     label(words, x, box.y + 29, { size: 12, room, fill: isQuiet ? SOFT : ink(status.health) }),
@@ -278,10 +195,10 @@ function smallBox(glyph, name, words, status, box) {
 }
 
 /** @type {(scene: Scene, machine: Machine, box: Box) => View} */
-export function machineBox({ now }, { name, kind }, box) {
-  const [status, partition] = [health.machineStatus(now, name), partitionOf(now, name)];
+export function machineBox(scene, { name, kind }, box) {
+  const [status, partition] = [health.machineStatus(scene.now, name), badgeOf(scene, name)];
   return html`<g key=${name} data-machine=${name} data-state=${status.word} ...${selectable("machine", name)}>
-    ${smallBox(kind === "client" ? "screen" : "node", name, status.health === "good" ? MACHINES[kind] ?? kind : status.word, status, box)}
+    ${smallBox(kind === "client" ? "screen" : "node", name, status.health === "good" ? [scene.now.cluster.witness?.machine === name && kind === "client" ? "file server" : MACHINES[kind] ?? kind, kind] : status.word, status, box)}
     ${partition && partitionBadge(partition, box, box.y + 31)}</g>`;
 }
 
@@ -292,7 +209,8 @@ export function machineBox({ now }, { name, kind }, box) {
 export function diskBox({ now }, name, box, copy = 0) {
   const [status, { witness }] = [health.copyStatus(now, name, copy), now.cluster];
   const kind = witness?.name === name ? witness.kind : undefined;
-  const words = kind ? `witness, ${status.holder && status.health !== "bad" ? `on ${status.holder}` : status.word}` : status.word;
+  const words = [...(kind ? [`witness, ${status.holder && status.health !== "bad" ? `on ${status.holder}` : status.word}`] : []),
+    status.word, ...(status.holder && status.health !== "bad" ? [`on ${status.holder}`] : [])];
   return html`<g key=${`${name} ${copy}`} class="thing ${kind ? "witness" : "disk"}" data-holder=${status.holder} data-health=${status.health}
     ...${selectable(kind && kind !== "disk" ? "witness" : "disk", name)}><title>${name}, ${kind ? WITNESSES[kind] : "disk"}, ${status.word}</title>
     ${smallBox(kind === "share" ? "folder" : kind ?? "disk", name, words, status, box)}</g>`;

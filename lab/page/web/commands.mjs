@@ -6,8 +6,8 @@
 import * as forms from "./forms.mjs";
 import { nodeSummary, roleStatus } from "./health.mjs";
 import { statusText } from "./icons.mjs";
-import { resourceAt, resourceOfDisk, resourcesOf, roleNamed } from "./objects.mjs";
-import { call, kebab, option, quoted as q, together } from "./operations.mjs";
+import { resourceAt, resourceOfDisk, resourcesOf, roleNamed, rolesOf } from "./objects.mjs";
+import { call, inYaml, kebab, option, quoted as q, read, together } from "./operations.mjs";
 import { quorumSheet } from "./quorum.mjs";
 import { status } from "./recording.mjs";
 import { validationReport } from "./validation.mjs";
@@ -91,7 +91,7 @@ function ofAvailabilityGroup(scene, group, replicas) {
     entry(to, `${isForced ? "Forced" : "Failed"} ${group} over to ${to}`,
       call(`Switch-SqlAvailabilityGroup -Path ${q(path(to))}${isForced ? " -AllowDataLoss" : ""}`,
         "fail-over-availability-group", { group, to, "allow-data-loss": isForced }),
-      `failover, role: ${q(group)}, to: ${to}${isForced ? ", allow-data-loss: true" : ""}`), replicas);
+      `failover, role: ${inYaml(group)}, to: ${to}${isForced ? ", allow-data-loss: true" : ""}`), replicas);
   return [
     submenu("Fail over", "move", failover(false)),
     submenu("Force failover, with data loss", "move", failover(true)),
@@ -107,7 +107,7 @@ function moves(scene, group) {
   const targets = (/** @type {(to?: string) => Entry} */ make) => [{ ...make(), icon: "move" }, ...toNodes(scene, owner, make)];
   const named = (/** @type {string} */ verb, /** @type {string | undefined} */ to) =>
     /** @type {[string, string]} */ ([to ?? "Best possible node", `${verb} ${group}${to ? ` to ${to}` : ""}`]);
-  const keys = (/** @type {string | undefined} */ to) => `role: ${own}${to ? `, to: ${to}` : ""}`;
+  const keys = (/** @type {string | undefined} */ to) => `role: ${inYaml(group)}${to ? `, to: ${to}` : ""}`;
   const migration = (/** @type {string} */ type) => targets((to) => entry(...named("Migrated", to),
     call(`Move-ClusterVirtualMachineRole ${own}${option("Node", to)} -MigrationType ${type}`,
       "migrate-virtual-machine", { group, to, migration: kebab(type) }), type === "Live" && to && `migrate, ${keys(to)}`));
@@ -126,7 +126,6 @@ function moves(scene, group) {
 const failure = (scene, { name, path, group }, label) => ({
   ...entry(label, `Made ${name} fail`, call(`Test-ClusterResourceFailure ${q(name)}`, "fail-resource", { resource: path })),
   icon: "bolt",
-  fault: roleNamed(scene, group)?.core ? undefined : `{ resource: ${q(path)}, do: fail }`,
   isDisabled: scene.now.groups[group]?.resources[name] !== "Online",
 });
 
@@ -136,9 +135,9 @@ function ofGroup(scene, group) {
   const canShare = resources.some((it) => it.type === "Network Name") && resources.some((it) => it.disk);
   return [
     { ...entry("Start role", `Started ${group}`, call(`Start-ClusterGroup ${own}`, "online-group", { group }),
-      !isCore && `online, role: ${own}`), icon: "start", isDisabled: word === "Online" },
+      !isCore && `online, role: ${inYaml(group)}`), icon: "start", isDisabled: word === "Online" },
     { ...entry("Stop role", `Stopped ${group}`, call(`Stop-ClusterGroup ${own}`, "offline-group", { group }),
-      !isCore && `offline, role: ${own}`), icon: "stop", isDisabled: word === "Offline" },
+      !isCore && `offline, role: ${inYaml(group)}`), icon: "stop", isDisabled: word === "Offline" },
     ...moves(scene, group),
     submenu("Add resource", "plus", [
       { ...opening("File share", "folder", (cluster) => newShare(cluster, group)), isDisabled: !canShare },
@@ -196,11 +195,32 @@ export const VALIDATE = { label: "Validate cluster", icon: "shield", sheet: vali
 export const QUORUM = opening("Configure quorum", "vote", quorumSheet);
 export const ADD_NODE = opening("Add node", "plus", forms.addServer);
 export const ADD_DISK = opening("Add disk", "plus", (cluster) => forms.addDisk(cluster));
-export const ADD_ROLE = submenu("Add role", "plus", WIZARDS.map((it) => opening(...it)));
 
-/** @type {Entry[]} */
-const OF_CLUSTER = [
-  VALIDATE, QUORUM, ADD_NODE, ADD_ROLE,
+/** @type {(scene: Scene) => Entry} */
+export const addRole = (scene) => submenu("Add role", "plus", WIZARDS.map(({ label, icon, sheet, obstacle }) =>
+  ({ ...opening(label, icon, sheet), note: obstacle?.(scene), isDisabled: Boolean(obstacle?.(scene)) })));
+
+/** @type {(scene: Scene) => Entry[]} */
+function wholeCluster({ run, now }) {
+  const [nodes, name] = [now.cluster.members.filter((it) => now.nodes[it].life !== "off"), run.topology.cluster];
+  const [running, stopped] = ["running", "stopped"].map((life) => nodes.filter((it) => now.nodes[it].life === life));
+  const servers = run.topology.machines.filter((it) => it.kind === "member").map((it) => it.name);
+  const destroy = together([call("", "stop-nodes", { nodes: running }), call("", "clear-nodes", { nodes: servers })], "Remove-Cluster");
+  const obstacle = (rolesOf({ run, now }).length > 0 && "Remove its roles first") ||
+    ((running.length < now.cluster.members.length || servers.some((it) => now.nodes[it]?.life === "off")) && "Needs all servers");
+  return [
+    { ...confirmed(entry("Shut down cluster", `Shut ${name} down`, call("Stop-Cluster", "stop-nodes", { nodes: running })),
+      "Every role goes offline, and the cluster service stops on every node."), icon: "stop", isDisabled: !running.length },
+    { ...entry("Start cluster", `Started ${name}`, call("Start-Cluster", "start-nodes", { nodes: stopped, option: "plain" })),
+      icon: "start", isDisabled: !stopped.length },
+    { ...confirmed(entry("Destroy cluster", `Destroyed ${name}`, destroy), `${name} will be gone for good, and its nodes will be plain servers.`),
+      note: obstacle, isDisabled: Boolean(obstacle) || !running.length },
+  ];
+}
+
+/** @type {Commands} */
+const ofCluster = (scene) => [
+  VALIDATE, QUORUM, ADD_NODE, addRole(scene),
   submenu("Fault domains", "cluster", [
     opening("Add", "plus", forms.addFaultDomain), opening("Arrange", "tune", forms.arrangeFaultDomains),
     opening("Remove", "close", forms.removeFaultDomain),
@@ -210,17 +230,18 @@ const OF_CLUSTER = [
   ]),
   submenu("Resource types", "app", [opening("Add", "plus", forms.addType), opening("Remove", "close", forms.removeType)]),
   submenu("Read", "log", [
-    entry("All objects", "Listed all objects", call("Get-ClusterNode; Get-ClusterGroup; Get-ClusterResource", "list-objects")),
-    entry("All properties", "Listed the properties", call("Get-Cluster | Format-List *", "get-properties", { target: { kind: "cluster" } })),
+    entry("All objects", "Listed all objects", read("Get-ClusterNode; Get-ClusterGroup; Get-ClusterResource", "list-objects")),
+    entry("All properties", "Listed the properties", read("Get-Cluster | Format-List *", "get-properties", { target: { kind: "cluster" } })),
     opening("One property", "search", forms.readProperty),
   ]),
   { ...confirmed(entry("Update functional level", "Updated the functional level", call("Update-ClusterFunctionalLevel", "update-functional-level")),
     "Nodes with an older release of Windows Server can then no longer join."), icon: "up" },
+  ...wholeCluster(scene),
 ];
 
 /** @type {Record<string, Commands>} */
 const COMMANDS = {
-  cluster: () => OF_CLUSTER, node: ofNode, machine: ofMachine, group: ofGroup, resource: ofResource, disk: ofDisk, witness: () => [QUORUM],
+  cluster: ofCluster, node: ofNode, machine: ofMachine, group: ofGroup, resource: ofResource, disk: ofDisk, witness: () => [QUORUM],
 };
 
 /** @type {(scene: Scene, kind: string, name: string) => Entry[]} */

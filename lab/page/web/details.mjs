@@ -9,7 +9,7 @@ import { resourcesOf } from "./objects.mjs";
 import { Tabs } from "./parts.mjs";
 import { Properties } from "./properties.mjs";
 import { state } from "./store.mjs";
-import { seconds } from "./text.mjs";
+import { clock } from "./text.mjs";
 import { Table, html } from "./ui.mjs";
 
 const EVENTS_MAX = 100;
@@ -23,8 +23,7 @@ const summary = ({ run, now }, object) => {
 };
 
 /** @type {Pane} */
-const resources = (scene, { name }) => html`<${Grid} label="Resources of ${name}" head=${["Name", "Status", "Type", "Information"]}
-  rows=${resourceRows(scene, name)} selected=${state.selected} />`;
+const resources = (scene, { name }) => html`<${Grid} label="Resources of ${name}" rows=${resourceRows(scene, name)} selected=${state.selected} />`;
 
 /** @type {Pane} */
 const dependencies = (scene, { name }) => html`<${Table} label="Dependencies" head=${["Resource", "Needs", "Possible owners"]}
@@ -48,7 +47,7 @@ function events({ run }, { kind, name }) {
   const isAbout = (/** @type {LogEvent} */ it) => it.id && (kind === "cluster" || pattern.test(it.text));
   const found = run.frames.slice(0, state.frame + 1).flatMap((it) => it.events ?? []).filter(isAbout).slice(-EVENTS_MAX).reverse();
   return found.length ? html`<${Table} label="Events" head=${["#Time", "Event", "Node", "Message"]}
-    rows=${found.map((it) => [seconds(it.at), it.id, it.node, it.text])} />` : html`<p class="small">No event names ${name}.</p>`;
+    rows=${found.map((it) => [clock(it.at), it.id, it.node, it.text])} />` : html`<p class="small">No event names ${name}.</p>`;
 }
 
 /** @type {Record<string, Record<string, Pane>>} */

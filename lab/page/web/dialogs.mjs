@@ -18,6 +18,10 @@ export function showError(message) {
   openDialog("That did not work", html`<pre>${message}</pre>`);
 }
 
+/** @type {(title: string, text: string, verb: string, run: () => unknown) => void} Asks before something that is hard to take back. */
+export const askFirst = (title, text, verb, run) => openDialog(title, html`<p>${text}</p>
+  <div class="options"><button class="main" onClick=${() => (closeDialog(), run())}>${verb}</button><button onClick=${closeDialog}>Cancel</button></div>`);
+
 export function Dialog() {
   const { dialog } = state;
   const ref = useRef(/** @type {HTMLDialogElement | null} */ (null));

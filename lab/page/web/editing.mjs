@@ -1,11 +1,11 @@
 // Changing the lab itself, by the builder's clicks or by typing, and running it again.
 
-/** @import { Act, Change, Draft, Failure, Recording, RunRequest, Version } from "./types.js" */
+/** @import { Act, Change, Draft, Failure, Run, RunRequest, State, Version } from "./types.js" */
 import { request } from "./backend.mjs";
 import { showError } from "./dialogs.mjs";
+import { keep, typedText } from "./keeping.mjs";
 import { go } from "./player.mjs";
-import { replay } from "./recording.mjs";
-import { openLab, pushed, show } from "./runs.mjs";
+import { newWork, openLab, play, pushed, show } from "./runs.mjs";
 import { busy, state, update } from "./store.mjs";
 
 /** Milliseconds without a key after which typed text is checked. */
@@ -33,75 +33,79 @@ async function edit(wanted) {
 /** @param {Draft} draft */
 export const isEmpty = ({ objects }) => objects.length > 0 && !objects.some((it) => it.kind === "node");
 
-/** Opens the builder for the lab that is shown. */
+/** Opens the builder for the lab that is shown, with the text that was left in it. */
 export const openBuilder = () => enqueue(async () => {
-  update({ draft: await edit({ lab: state.request.lab }), teach: false });
+  const draft = await edit({ lab: typedText() });
+  update({ draft, teach: false });
+  if (draft && draft.lab !== state.request.lab) await runDraft(draft, state.request.acts);
 });
 
+/** The undo stack from which the open lab comes back, if there is one. */
+const withOpenLab = () => (!state.view && (state.run || state.draft) ? pushed() : []);
+
 /**
- * Opens the builder for a lab file, valid or not.
- * @param {string} lab
+ * Opens the builder for a lab file, valid or not, or for an empty one.
+ * @type {(lab?: string, changes?: Partial<State>) => Promise<unknown>}
  */
-export const editLab = (lab) => enqueue(async () => {
+export const editLab = (lab, changes) => enqueue(async () => {
   const draft = await edit({ lab });
   if (!draft) return;
-  if (draft.valid) await openLab(lab, { teach: false }, { draft });
-  else showEmpty(draft);
+  const own = { draft, work: newWork(draft.lab), undo: withOpenLab(), ...changes };
+  if (!draft.valid || !await openLab(draft.lab, { teach: false }, own)) showEmpty(draft, own);
 });
 
 export const closeBuilder = () => update({ draft: undefined });
 
-export const startEmpty = () => enqueue(async () => {
-  const draft = await edit({});
-  if (draft) showEmpty(draft);
-});
+export const startEmpty = () => editLab();
 
-/** @param {Draft} draft */
-function showEmpty(draft) {
-  const undo = state.run ? pushed() : state.undo;
-  show(undefined, { draft, request: { lab: draft.lab, acts: [], until: 0 }, undo, teach: false, audit: undefined });
-}
+/** @type {(draft: Draft, changes: Partial<State>) => void} */
+const showEmpty = (draft, changes) => show(undefined, { draft, request: { lab: draft.lab, acts: [] }, teach: false, audit: undefined, ...changes });
 
 /** @param {Change} change one of lab/page/src/builder/mod.rs */
 export const applyChange = (change) => enqueue(async () => {
   const draft = await edit({ lab: state.draft?.lab, change });
   if (draft) await runDraft(draft, change.do === "clear-scenario" ? [] : state.request.acts);
+  keep();
 });
 
 /** @param {string} lab */
 export function typed(lab) {
   if (state.draft) update({ draft: { ...state.draft, lab } });
+  keep();
   clearTimeout(typing);
   typing = setTimeout(() => enqueue(async () => {
     const draft = await edit({ lab: state.draft?.lab });
     if (draft && draft.lab === state.draft?.lab) await runDraft(draft, state.request.acts);
+    if (state.draft) keep();
   }), TYPING_PAUSE);
 }
 
 /**
  * Runs a lab with actions, or without them if it lacks what they name.
- * @type {(lab: string, acts: Act[]) => Promise<{ wanted: RunRequest, recording: Recording | Failure, note: string }>}
+ * @type {(lab: string, acts: Act[]) => Promise<{ wanted: RunRequest, run: Run | Failure, note: string }>}
  */
-async function play(lab, acts) {
-  const wanted = { lab, acts, seed: state.request.seed, until: acts.length ? state.request.until : 0 };
-  const recording = await request("play", wanted);
-  if (!acts.length) return { wanted, recording, note: "" };
-  if ("error" in recording) return { ...await play(lab, []), note: "Your clicks did not fit any more, and were removed." };
-  return { wanted, recording, note: "Your clicks in the picture were played again; “Clear the scenario” removes them." };
+async function playChanged(lab, acts) {
+  const wanted = { lab, acts, seed: state.request.seed };
+  const run = await play(wanted);
+  if (!acts.length) return { wanted, run, note: "" };
+  if ("error" in run) return { ...await playChanged(lab, []), note: "Your clicks did not fit any more, and were removed." };
+  const failed = run.outcomes.filter((it) => it.error).length;
+  return { wanted, run, note: `Your clicks in the picture were played again${failed ? `, and ${failed} failed` : ""}; “Clear the scenario” removes them.` };
 }
 
 /** @type {(draft: Draft, acts: Act[]) => Promise<void>} */
 async function runDraft(draft, acts) {
-  if (isEmpty(draft)) return showEmpty(draft);
   const isShown = draft.lab === state.request.lab && acts.length === state.request.acts.length;
-  if (!draft.valid || isShown) return update({ draft });
+  if (isShown || (!draft.valid && !isEmpty(draft))) return update({ draft });
   const [before, undo] = [state.draft, pushed()];
-  const { wanted, recording, note } = await play(draft.lab, acts);
+  const changed = draft.valid ? await playChanged(draft.lab, acts) : undefined;
   await keepTextOfRun(undo[undo.length - 1], before);
   // More was typed meanwhile, or the builder was closed.
   if (state.draft !== before) return;
-  if ("error" in recording) return update({ draft, note: recording.error });
-  show(replay(recording), { draft, request: wanted, undo, note: draft.note ?? note, audit: undefined });
+  if (!changed) return showEmpty(draft, { undo });
+  const { wanted, run, note } = changed;
+  if ("error" in run) return update({ draft, note: run.error });
+  show(run, { draft, request: wanted, undo, note: draft.note ?? note, audit: undefined });
   go(Infinity);
 }
 

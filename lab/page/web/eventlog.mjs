@@ -3,12 +3,12 @@
 /** @import { LoggedEvent, Reply } from "./api.js" */
 /** @import { View } from "./types.js" */
 import { useEffect, useState } from "preact/hooks";
-import { tryOnCopy } from "./administered.mjs";
 import { Download, openDialog } from "./dialogs.mjs";
 import { select } from "./fields.mjs";
 import { statusText } from "./icons.mjs";
 import { PictureToggle } from "./list.mjs";
 import { useSearch } from "./parts.mjs";
+import { replyTo } from "./queries.mjs";
 import { data, state } from "./store.mjs";
 import { Table, html } from "./ui.mjs";
 
@@ -21,14 +21,15 @@ const REST = 250;
  * @type {(query: object) => Reply | undefined}
  */
 function useReply(query) {
-  const [reply, setReply] = useState(/** @type {Reply | undefined} */ (undefined));
-  const { manager, run, time } = state;
+  const [found, setFound] = useState(/** @type {{ reply: Reply, time: number } | undefined} */ (undefined));
+  const { run, time, frame } = state;
   useEffect(() => {
     let isWanted = true;
-    const timer = setTimeout(() => tryOnCopy(undefined, query).then((it) => isWanted && setReply(it)), reply ? REST : 0);
+    const timer = setTimeout(() => replyTo(query).then((reply) => isWanted && setFound({ reply, time })), found ? REST : 0);
     return () => ((isWanted = false), clearTimeout(timer));
-  }, [JSON.stringify(query), manager?.history, data.live ? run?.frames.length : run, !manager && time]);
-  return reply;
+  }, [JSON.stringify(query), data.live ? run?.frames.length : run, !data.live && time, frame]);
+  // After a rewind, the former reply has lines from the future.
+  return found && found.time <= time ? found.reply : undefined;
 }
 
 /** @type {(title: string, shown: number, all: number, tools: View, content: View) => View} */

@@ -13,7 +13,7 @@ const FREEZE_SECONDS = 30;
 function fault(label, done, keys, shell, seconds) {
   const words = `{ ${keys} }`;
   const text = shell ?? `looksalive fault ${quoted(words)}`;
-  return { label, icon: "bolt", fault: words, click: { label: done, text, requests: [{ do: "fault", fault: words }], seconds } };
+  return { label, icon: "bolt", click: { label: done, text, requests: [{ do: "fault", fault: words }], seconds } };
 }
 
 /** @type {(name: string, isOff: boolean) => Entry} */
@@ -26,7 +26,8 @@ function ofNode({ run, now }, name) {
   const { life } = now.nodes[name];
   const networks = run.topology.machines.find((it) => it.name === name)?.networks ?? [];
   const remote = (/** @type {string} */ script) => `Invoke-Command ${name} { ${script} }`;
-  return [power(name, life === "off"), {
+  const shutDown = fault("Shut Windows down", `Shut ${name} down`, `node: ${name}, do: shut-down`, `Stop-Computer ${name}`);
+  return [power(name, life === "off"), { ...shutDown, icon: "stop", isDisabled: ["off", "frozen"].includes(life) }, {
     label: "Simulate failure", icon: "bolt", isDisabled: life !== "running", entries: [
       fault(`Freeze it for ${FREEZE_SECONDS} s`, `Froze ${name}`, `node: ${name}, do: freeze, for: ${FREEZE_SECONDS}s`,
         `Suspend-VM ${name}`, FREEZE_SECONDS),
@@ -73,7 +74,7 @@ const FAULTS = {
 };
 
 /** @type {Entry} */
-const HEAL = {
+export const HEAL = {
   label: "Heal all faults", icon: "check", step: "{ do: heal }",
   click: { label: "Healed all faults", text: "looksalive heal", requests: [{ do: "heal" }] },
 };

@@ -81,7 +81,8 @@ export function number(key, label, { unit, scale = 1, min = 0, max = Math.floor(
     return stored === values[key] ? words : inUnit(values);
   };
   const store = (/** @type {string} */ words) => {
-    const value = Number(words.replace(",", ".")) * scale;
+    // "1,000" and "1.000" are one or a thousand, by the reader's country.
+    const value = /^\s*[1-9]\d{0,2}[.,]\d{3}\s*$/.test(words) ? NaN : Number(words.replace(",", ".")) * scale;
     const stored = words.trim() && Number.isFinite(value) ? `${scale > 1 ? Math.round(value) : value}` : "";
     return { [key]: stored, [`typed ${key}`]: `${stored}=${words}` };
   };
@@ -90,7 +91,7 @@ export function number(key, label, { unit, scale = 1, min = 0, max = Math.floor(
     label,
     keys: [key],
     shown: (values) => (isUnset(values) ? `${unset?.[0]}` : `${inUnit(values)} ${unitOf(values)}`),
-    problem: (values) => !isUnset(values) && !isValid(values[key]) && `enter a ${scale > 1 ? "" : "whole "}number from ${min} to ${max}`,
+    problem: (values) => !isUnset(values) && !isValid(values[key]) && `enter a ${scale > 1 ? "" : "whole "}number from ${min} to ${max}${/[.,]\d{3}/.test(typed(values)) ? ", without a separator of thousands" : ""}`,
     control: (values, set) => html`<input class="number" inputmode="decimal" name=${key} aria-label="${label}, in ${unit}"
       autocomplete="off" value=${typed(values)} onInput=${(/** @type {Event} */ event) => set(store(valueOf(event)))} /><span>${unitOf(values)}</span>
       ${unset && html`<label class="tick"><input type="checkbox" name="unset ${key}" checked=${isUnset(values)}

@@ -4,7 +4,7 @@
 /** @import { Placed } from "./objects.mjs" */
 /** @import { Scene } from "./types.js" */
 import { choice, plainly, required, text } from "./fields.mjs";
-import { call, createResource, kebab, moveResource, names, quoted as q, together } from "./operations.mjs";
+import { call, createResource, kebab, moveResource, names, quoted as q, read, together } from "./operations.mjs";
 import { AVAILABLE_STORAGE } from "./recording.mjs";
 import { capacity } from "./text.mjs";
 import { html } from "./ui.mjs";
@@ -78,7 +78,7 @@ export const writeFile = ({ nodes }, resource, volume) => form("Write a test fil
 
 /** @type {(cluster: Cluster, resource: string, volume: string) => Sheet} */
 export const readFile = ({ nodes }, resource, volume) => oneOf("Read the test file", "log", "Node", plainly(names(nodes)), (node) =>
-  call(`Invoke-Command ${node} { Get-Content ${q(`${volume}\\test.txt`)} }`, "read-volume", { resource, node, page: 0 }));
+  read(`Invoke-Command ${node} { Get-Content ${q(`${volume}\\test.txt`)} }`, "read-volume", { resource, node, page: 0 }));
 
 /** @type {(cluster: Cluster) => string[]} */
 const containers = (cluster) => names(cluster["fault-domains"].filter((it) => it.kind !== "node"));
@@ -115,4 +115,4 @@ export const removeType = ({ types }) => oneOf("Remove resource type", "app", "T
 
 /** @type {(cluster: Cluster) => Sheet} */
 export const readProperty = ({ cluster }) => oneOf("Read a property", "search", "Property", plainly(Object.keys(cluster.properties ?? {})),
-  (name) => call(`(Get-Cluster).${name}`, "get-property", { target: { kind: "cluster" }, name }));
+  (name) => read(`(Get-Cluster).${name}`, "get-property", { target: { kind: "cluster" }, name }));

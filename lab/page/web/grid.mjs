@@ -20,7 +20,7 @@ export const cellText = (cell) => (typeof cell === "string" ? cell : cell.word);
 /** @type {(cell: Cell) => string} The worst status comes first, and the highest priority. */
 const sortKey = (cell) => (typeof cell === "string" ? { High: "1", Medium: "2", Low: "3" }[cell] ?? cell : `${SEVERITY.indexOf(cell.health)} ${cell.word}`);
 
-/** @param {{ label: string, head: string[], rows: Row[], selected?: Selection, isSorted?: boolean }} props */
+/** @param {{ label: string, head?: string[], rows: Row[], selected?: Selection, isSorted?: boolean }} props without a `head` it has only rows */
 export function Grid({ label, head, rows, selected, isSorted }) {
   const [[column, direction], sortBy] = useState([isSorted ? 0 : -1, 1]);
   const ref = useRef(/** @type {HTMLElement | null} */ (null));
@@ -50,7 +50,7 @@ export function Grid({ label, head, rows, selected, isSorted }) {
     onContextMenu=${(/** @type {Event} */ event) => withMenu(event, row)} onDblClick=${(/** @type {Event} */ event) => withMenu(event, row)}
     onKeyDown=${(/** @type {KeyboardEvent} */ event) => onKeyDown(event, at)}>
     ${row.cells.map((it, place) => html`<td title=${cellText(it)}>${place === 0 && glyph(row.icon, "soft")}${typeof it === "string" ? it : statusText(it)}</td>`)}</tr>`;
-  return html`<div class="grid" ref=${ref}><table role="grid" aria-label=${label}><thead><tr>${head.map(heading)}</tr></thead>
+  return html`<div class="grid" ref=${ref}><table role="grid" aria-label=${label}>${head && html`<thead><tr>${head.map(heading)}</tr></thead>`}
     <tbody>${sorted.slice(first, first + ROWS_MAX).map((it, at) => line(it, first + at))}</tbody></table>
     ${rows.length > ROWS_MAX && html`<p class="small">${ROWS_MAX} of ${rows.length} are shown. Search for the others.</p>`}</div>`;
 }

@@ -2,7 +2,7 @@
 
 /** @import { Health, Run, Snapshot, Status } from "./types.js" */
 import { goneFrom, hasLiveOwner, status, witnessHolder } from "./recording.mjs";
-import { grouped, listed } from "./text.mjs";
+import { counted, grouped, listed } from "./text.mjs";
 
 /** @type {Health[]} The worst first. */
 export const SEVERITY = ["bad", "warning", "pending", "paused", "offline", "good"];
@@ -29,15 +29,15 @@ export function nodeStatus(now, name) {
   return { word, health: word === "Paused" ? "paused" : "good" };
 }
 
-/** @type {(now: Snapshot, name: string) => Status | undefined} */
+/** @type {(now: Snapshot, name: string) => Status & { short?: string } | undefined} */
 export function quorumStatus(now, name) {
   const node = now.nodes[name];
   if (node?.failed_count) return { word: "no quorum", health: "bad" };
   if (node?.life !== "running") return undefined;
-  if (node.quorum === "asking") return { word: "… asks the witness", health: "pending" };
+  if (node.quorum === "asking") return { word: "… asks the witness", short: "… asking", health: "pending" };
   if (node.quorum !== "held") return { word: "no quorum", health: "bad" };
-  if (node.forced) return { word: "⚠ forced quorum", health: "warning" };
-  if (goneFrom(now, name).length) return { word: "quorum in doubt", health: "warning" };
+  if (node.forced) return { word: "⚠ forced quorum", short: "⚠ forced", health: "warning" };
+  if (goneFrom(now, name).length) return { word: "quorum in doubt", short: "in doubt", health: "warning" };
   return { word: "✓ quorum", health: "good" };
 }
 
@@ -61,6 +61,18 @@ export function roleStatus(now, name) {
   if (now.nodes[owner].life === "frozen") return { word: "frozen", health: "warning" };
   if (state === "Online" && guest !== "Running") return { word: guest, health: "warning" };
   return { word: state, health: healthOfState(state) };
+}
+
+/** @type {(run: Run, now: Snapshot) => { say: string, why: string } | undefined} The words for roles that run twice. */
+export function splitBrain({ topology }, now) {
+  const all = topology.groups.filter((it) => now.groups[it.name]?.split_brain);
+  const twice = all.filter((it) => !it.core || all.every((one) => one.core)).map((it) => it.name);
+  const owners = [...new Set(twice.flatMap((it) => now.groups[it]?.owners ?? []))];
+  const forced = owners.filter((it) => now.nodes[it]?.forced);
+  return !owners.length ? undefined : {
+    say: `Split brain: ${counted(twice)} ${twice.length > 1 ? "run" : "runs"} on ${listed(owners)}.`,
+    why: `${forced.length ? `Quorum was forced on ${listed(forced)}. ` : ""}The data of the copies drifts apart.`,
+  };
 }
 
 /**
@@ -132,13 +144,13 @@ export function routerStatus({ wounds }, place) {
  * @type {(run: Run, now: Snapshot) => [string, (Status & { count: number })[]][]}
  */
 export function summary({ topology }, now) {
-  const counted = (/** @type {Status[]} */ all) =>
+  const tally = (/** @type {Status[]} */ all) =>
     grouped(all, (it) => it.health + it.word)
       .map((alike) => ({ ...alike[0], count: alike.length }))
       .sort((a, b) => SEVERITY.indexOf(a.health) - SEVERITY.indexOf(b.health));
   const roles = topology.groups.filter((it) => !it.core && now.groups[it.name]);
   return [
-    ["Nodes", counted(now.cluster.members.map((it) => nodeSummary(now, it)))],
-    ["Roles", counted(roles.map((it) => roleStatus(now, it.name)))],
+    ["Nodes", tally(now.cluster.members.map((it) => nodeSummary(now, it)))],
+    ["Roles", tally(roles.map((it) => roleStatus(now, it.name)))],
   ];
 }

@@ -1,10 +1,11 @@
 // The keys of the page, and the help that lists them.
 
+import { undo } from "./actions.mjs";
 import { openDialog } from "./dialogs.mjs";
-import { undoLast } from "./history.mjs";
 import { statusText } from "./icons.mjs";
 import { changeSpeed, go, goToTime, pause, step, toggle } from "./player.mjs";
 import { data, state, update } from "./store.mjs";
+import { stepTour } from "./tour.mjs";
 import { find, html } from "./ui.mjs";
 
 /** @typedef {Record<string, [label: string, does: string, run: () => unknown]>} Keys */
@@ -23,8 +24,8 @@ function toggleTheme() {
 /** @type {Keys} A running lab does not have these. */
 const TIME_KEYS = {
   " ": ["space", "play or stop", toggle],
-  ArrowRight: ["→", "on to what matters next", () => step(1)],
-  ArrowLeft: ["←", "back to what mattered last", () => step(-1)],
+  ArrowRight: ["→", "on to what matters next", () => (state.isTour ? stepTour(1) : step(1))],
+  ArrowLeft: ["←", "back to what mattered last", () => (state.isTour ? stepTour(-1) : step(-1))],
   ">": [">", "one sentence on, details included", () => step(1, true)],
   "<": ["<", "one sentence back, details included", () => step(-1, true)],
   ".": [".", "one second on", () => goToTime(state.time + 1000)],
@@ -33,7 +34,7 @@ const TIME_KEYS = {
   "-": ["-", "play slower", () => changeSpeed(-1)],
   Home: ["Home", "to the beginning", () => (pause(), go(0))],
   End: ["End", "to the end", () => (pause(), go(Infinity))],
-  u: ["u", "undo the last action", undoLast],
+  u: ["u", "undo the last action", undo],
   d: ["d", "to the first difference", () => find("[data-key=difference]")?.click()],
 };
 
@@ -57,7 +58,8 @@ const TERMS = {
   Heartbeat: "A dot on the cables, and a ✕ where it is missed. Those between neighbours are drawn.",
   Quorum: "More than half of all votes. Only nodes that have it may run roles.",
   Witness: "A disk, a file share or a cloud blob that has one more vote.",
-  Lanes: "Each node and role over time. A zigzag marks idle time that is skipped.",
+  Client: "It asks the selected role for service, and shows what it gets.",
+  Lanes: "Each client, node and role over time. A zigzag marks idle time that is skipped.",
 };
 
 /** @type {import("./types.js").Status[]} */

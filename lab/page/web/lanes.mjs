@@ -1,9 +1,10 @@
-// Nodes and roles over time, as SVG elements for the page and for files. Thin under each lane is
+// Clients, nodes and roles over time, as SVG elements for the page and for files. Thin under each lane is
 // what would have come without the last action.
 
 /** @import { Axis } from "./axis.mjs" */
-/** @import { Frame, Health, Period, Run, Selection, Snapshot, View } from "./types.js" */
+/** @import { Frame, Health, Period, Role, Run, Selection, Snapshot, View } from "./types.js" */
 import { axis, axisOver } from "./axis.mjs";
+import { NAMED_MAX, everyClientOf, laneOf } from "./clients.mjs";
 import { nodeSummary, roleStatus } from "./health.mjs";
 import { histories, lostWrites } from "./recording.mjs";
 import { background, icon, ink, label, path, rectangle, round, textWidth } from "./shapes.mjs";
@@ -12,8 +13,8 @@ import { html } from "./ui.mjs";
 
 /**
  * A lane shows the history of `shown`, which stands for all of `names`. The value of a period is
- * `HEALTH TEXT`.
- * @typedef {{ kind: "nodes" | "groups", names: string[], shown: string }} Row
+ * `HEALTH TEXT`. The lane of a client brings its periods.
+ * @typedef {{ kind: "nodes" | "groups" | "clients", names: string[], shown: string, periods?: Omit<Period, "frame">[] }} Row
  */
 
 /** With more nodes, or more roles, those with the same history share a lane. */
@@ -34,8 +35,30 @@ const VALUES = {
   },
 };
 
-/** @type {(run: Run, row: Pick<Row, "kind" | "shown">) => Period[]} */
-const periodsOf = (run, { kind, shown }) => histories(run, kind, VALUES[kind]).get(shown) ?? [];
+/** @type {WeakMap<Run, Map<string, string[]>>} */
+const knownNames = new WeakMap();
+
+/** @type {(run: Run) => Map<string, string[]>} For each name of a role all names that it has had, its last one first. */
+function namesOfRoles(run) {
+  const all = knownNames.get(run) ??
+    new Map(grouped(run.topology.groups, (it) => it.id).map((own) => own.map((it) => it.name)).flatMap((names) => names.map((it) => [it, names])));
+  knownNames.set(run, all);
+  return all;
+}
+
+/** @type {(run: Run, row: Omit<Row, "names">) => Omit<Period, "frame">[]} */
+function periodsOf(run, { kind, shown, periods = [] }) {
+  if (kind === "clients") return periods;
+  const [all, names] = [histories(run, kind, VALUES[kind]), (kind === "groups" && namesOfRoles(run).get(shown)) || [shown]];
+  return names.length > 1 ? names.flatMap((it) => all.get(it) ?? []).filter((it) => it.value).sort((a, b) => a.from - b.from) : all.get(shown) ?? [];
+}
+
+/** @type {(run: Run, role: Role | undefined, hidden: number) => Row[]} */
+const clientRows = (run, role, hidden) => (role ? everyClientOf(run, role) : []).map((client) => {
+  const [name, start] = [client.name ?? (client.machine ? `Client, ${client.machine}` : "Client"), run.frames[0].at];
+  const periods = laneOf(client, run.frames.at(-1)?.at ?? 0, hidden).filter((it) => it.to >= start);
+  return { kind: /** @type {const} */ ("clients"), names: [name], shown: name, periods };
+}).filter((it) => (it.periods[0]?.from ?? Infinity) <= hidden);
 
 /** @type {(run: Run, kind: Row["kind"], names: string[]) => Row[]} */
 function rowsOf(run, kind, names) {
@@ -115,7 +138,7 @@ function marks(all, x, bottom, width) {
         [x(at), bottom],
       ])} stroke=${fill} stroke-width="1.5"
         stroke-dasharray=${kind === "fault" ? undefined : "5 3"} />
-      ${fits && label(text, left, 8, { size: 12, fill, room })}</g>`;
+      ${fits && label([text, text.slice(0, 1)], left, 8, { size: 12, fill, room })}</g>`;
   });
 }
 
@@ -169,7 +192,7 @@ function scale({ x, ticks, breaks, start, end }, top, bottom, width, isShort) {
       <path d=${path([
         [x(it), bottom],
         [x(it), bottom + 6],
-      ])} stroke=${SOFT} />${tickLabel(clock(it, end), x(it))}</g>`,
+      ])} stroke=${SOFT} />${tickLabel(`${clock(it)}${Math.round(it) % 1000 ? `.${Math.round(it / 100) % 10}` : ""}`, x(it))}</g>`,
     )}
     ${breaks.map(
       ({ from, to }) => html`<g class="break" fill="none">
@@ -181,12 +204,13 @@ function scale({ x, ticks, breaks, start, end }, top, bottom, width, isShort) {
 
 /** @type {(row: Row, room: number) => string} */
 function rowTitle({ kind, names }, room) {
-  const fits = names.length === 1 || textWidth(listed(names), 13) * 0.8 <= room;
+  const fits = names.length === 1 || textWidth(listed(names), 11, true) <= room;
   return fits ? listed(names) : `${names.length} ${kind === "nodes" ? "nodes" : "roles"}`;
 }
 
-/** @type {(row: Row, selected?: Selection) => boolean} */
-const isSelected = ({ kind, names }, selected) => `${selected?.kind}s` === kind && names.includes(selected?.name ?? "");
+/** @type {(run: Run, row: Row, selected?: Selection) => boolean} */
+const isSelected = (run, { kind, names }, { kind: own, name } = { kind: "", name: "" }) =>
+  `${own}s` === kind && names.includes((kind === "groups" && namesOfRoles(run).get(name)?.[0]) || name);
 
 /**
  * The lanes that tell most, in their order: that of the selected object, then those with the most
@@ -198,9 +222,9 @@ function mostTelling(run, rows, count, hidden, selected) {
     const periods = periodsOf(run, row).filter((it) => it.value && it.from <= hidden);
     const later = periods.slice(run.report ? Math.max(0, periods.findIndex((it) => it.value.startsWith("good"))) : 0);
     const isCore = row.kind === "groups" && run.topology.groups.find((it) => it.name === row.shown)?.core;
-    return (isSelected(row, selected) ? 6 : 0) + (isCore ? -3 : 0) + (later.some((it) => it.value.startsWith("bad")) ? 2 : Number(later.length > 1));
+    return (isSelected(run, row, selected) ? 6 : 0) + (isCore ? -3 : 0) + (later.some((it) => it.value.startsWith("bad")) ? 2 : Number(later.length > 1));
   };
-  const chosen = rows.map((row) => ({ row, weight: weight(row) })).sort((a, b) => b.weight - a.weight).slice(0, count);
+  const chosen = rows.map((row) => ({ row, weight: weight(row) })).sort((a, b) => b.weight - a.weight).slice(0, Math.max(0, count));
   return rows.filter((it) => chosen.some(({ row }) => row === it));
 }
 
@@ -211,31 +235,34 @@ const actionMarks = (actions, x) => actions.map((at, place) => (place + 1 === ac
 
 /**
  * All that does not move with the clock. What comes after the time `hidden` is covered. With `few`,
- * only so many lanes are drawn. `actions` are the times of the reader's actions.
- * @type {(run: Run, width: number, more?: { previous?: Run, hidden?: number, few?: number, selected?: Selection, actions?: number[] }) =>
+ * only so many lanes are drawn, and fewer besides those of the clients of `role`. `actions` are the
+ * times of the reader's actions. If `isPlain`, no time is skipped, and no loss is foretold.
+ * @type {(run: Run, width: number, more?: { previous?: Run, hidden?: number, few?: number, selected?: Selection, role?: Role, actions?: number[], isPlain?: boolean }) =>
  *   { drawing: View, height: number, times: Axis, cursor: (time: number) => View }}
  */
-export function lanes(run, width, { previous, hidden = Infinity, few, selected, actions = [] } = {}) {
+export function lanes(run, width, { previous, hidden = Infinity, few, selected, role, actions = [], isPlain } = {}) {
   const [own, core] = [false, true].map((is) =>
-    run.topology.groups.filter((it) => it.core === is).map((it) => it.name),
+    run.topology.groups.filter((it) => it.core === is && namesOfRoles(run).get(it.name)?.[0] === it.name).map((it) => it.name),
   );
   const all = [
     ...rowsOf(run, "nodes", run.members),
     ...rowsOf(run, "groups", own),
     ...rowsOf(run, "groups", core),
   ];
-  const rows = few ? mostTelling(run, all, few, hidden, selected) : all.slice(0, ROWS_MAX);
+  const clients = clientRows(run, role, hidden).slice(0, few ? NAMED_MAX : SEPARATE_MAX);
+  const rows = [...clients, ...(few ? mostTelling(run, all, few - clients.length, hidden, selected) : all.slice(0, ROWS_MAX))];
+  const titles = rows.map((it) => (it.names.length > 1 ? 0 : textWidth(it.shown, 11, true) + 9));
   const [top, left, pitch] = [
     20,
-    width < 600 || few ? 84 : 124,
-    (rows.length > 16 ? 18 : few ? 20 : 23) + (previous ? 5 : 0),
+    Math.max(width < 600 || few ? 76 : 124, Math.min(width / 4, Math.max(...titles))),
+    (rows.length > 16 || few ? 18 : 23) + (previous ? 4 : 0),
   ];
   const [bottom, times] = [
     top + rows.length * pitch + 2,
-    axis(previous ? [run, previous] : [run], left, width - 10),
+    axis(previous ? [run, previous] : [run], left, width - 10, isPlain),
   ];
   const { x } = times;
-  const losses = hidden < Infinity ? [] : lossMarks(run, x, top - 2, bottom);
+  const losses = hidden < Infinity || isPlain ? [] : lossMarks(run, x, top - 2, bottom);
   const height = bottom + ((!few && (times.breaks.length || all.length > ROWS_MAX)) || losses.length ? 36 : 20);
   const bars = (
     /** @type {Run} */ of,
@@ -243,15 +270,14 @@ export function lanes(run, width, { previous, hidden = Infinity, few, selected, 
     /** @type {number} */ y,
     /** @type {number} */ size,
   ) =>
-    periodsOf(of, row)
-      .filter((it) => it.value && it.from <= hidden)
-      .map((it) => bar({ ...it, to: Math.min(it === periodsOf(of, row).at(-1) && !of.report ? times.end : it.to, hidden) }, row, times, y, size));
+    periodsOf(of, row).map((it, at, own) => it.value && it.from <= hidden &&
+      bar({ ...it, to: Math.min(at === own.length - 1 && !of.report ? times.end : it.to, hidden) }, row, times, y, size));
   const lane = (/** @type {Row} */ row, /** @type {number} */ at) => {
-    const [y, size] = [top + at * pitch, pitch - (previous ? 7 : 2)];
-    return html`<g class="row"><title>${listed(row.names)}</title>
+    const [y, size] = [top + at * pitch, pitch - (previous ? 6 : 2)];
+    return html`<g class="row ${row.kind}"><title>${listed(row.names)}</title>
       ${label(rowTitle(row, left - 8), left - 8, y + size / 2,
-        { size: 12, bold: true, anchor: "end", room: left - 8, fill: isSelected(row, selected) ? "var(--main)" : undefined })}
-      ${bars(run, row, y, size)}${previous && bars(previous, row, y + size + 1, 3)}</g>`;
+        { size: 12, bold: true, anchor: "end", room: left - 8, fill: isSelected(run, row, selected) ? "var(--main)" : undefined })}
+      ${bars(run, row, y, size)}${previous && !row.periods && bars(previous, row, y + size + 1, 3)}</g>`;
   };
   const veil = { x: x(hidden), y: top - 2, width: width - x(hidden), height: bottom - top };
   const drawing = html`<g>${rows.map(lane)}${scale(times, top - 2, bottom, width, Boolean(few))}${losses}
@@ -261,7 +287,7 @@ export function lanes(run, width, { previous, hidden = Infinity, few, selected, 
     ${
       hidden < Infinity && [
         rectangle(veil, { class: "veil", fill: "var(--glow)" }),
-        label("after your answer", veil.x + 10, top + 10, {
+        label(["after your answer", ""], veil.x + 10, top + 10, {
           size: 12,
           fill: SOFT,
           room: veil.width - 10,

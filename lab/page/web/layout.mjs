@@ -1,112 +1,22 @@
-// Where everything stands in the picture of a run. From the top: routers, networks, the machines
-// of each site side by side, and arrays with their disks. Cables to lower rows run in the gutters.
+// Where everything stands in the picture of a run. From the top: clients, routers, networks, the
+// machines of each site or island side by side, and arrays with their disks. Cables to lower rows
+// run in the gutters.
 
-/** @import { Bar, Box, Cable, Layout, Line, Placed, Run, Station, Witness } from "./types.js" */
-import { cardStyle } from "./cards.mjs";
-import { grouped } from "./text.mjs";
+/** @import { Bar, Box, Cable, Layout, Line, Placed, Run, Scene } from "./types.js" */
+/** @import { Column, Options } from "./zones.mjs" */
+import { cardStyle, peakLoad } from "./cards.mjs";
+import { NAMED_MAX, clientRoles } from "./clients.mjs";
+import { clientHeight } from "./requests.mjs";
+import { textWidth } from "./shapes.mjs";
+import { PADDING, SMALL_WIDTH, divide, framesOf } from "./zones.mjs";
 
-/** The size of a box that is no node. */
-const [SMALL_WIDTH, SMALL_HEIGHT] = [146, 40];
-const [CARD_WIDTH_MAX, BAR_HEIGHT, ROW_GAP, SITE_PADDING, CABLE_GAP] = [230, 22, 10, 6, 4];
+/** The height of a box that is no node. */
+const SMALL_HEIGHT = 38;
+const [BAR_HEIGHT, ROW_GAP, CABLE_GAP, LINE_HEIGHT] = [22, 8, 4, 22];
 /** Disks of one array that are drawn; the table Disks has the others. */
 const DISKS_MAX = 24;
-
-/**
- * Stations that stand together: those of a site, the nodes without a site, or all others.
- * @typedef {{ site?: string, stations: Station[], nodes: number, networks: string[] }} Zone
- * @typedef {Zone & { x: number, width: number, columns: number, cell: number }} Column
- */
-
-/** @type {(run: Run) => Station[]} */
-function stationsOf({ topology, frames, members }) {
-  /** @type {Witness[]} */
-  const all = frames.flatMap((it) => it.cluster?.witness ?? []).filter((it) => it.kind !== "disk");
-  const shares = grouped(all, (it) => it.name).map((it) => it[0]);
-  const siteOf = (/** @type {string[]} */ networks) => {
-    const sites = new Set(
-      networks.map((name) => topology.networks.find((it) => it.name === name)?.site),
-    );
-    return sites.size === 1 ? [...sites][0] : undefined;
-  };
-  /** @type {(kind: Station["kind"], it: { name: string, networks?: string[] }) => Station} */
-  const server = (kind, { name, networks = [] }) => ({
-    kind,
-    name,
-    networks: [...new Set(networks)],
-    site: siteOf(networks),
-    shares: [],
-  });
-  return [
-    ...topology.machines.map((it) => ({
-      ...server(members.includes(it.name) ? "node" : "machine", it),
-      site: it.site,
-      shares: shares.filter(({ machine }) => machine === it.name).map(({ name }) => name),
-    })),
-    ...shares.filter((it) => !it.machine).map((it) => server("witness", it)),
-    ...topology.arrays.filter((it) => it.networks.length).map((it) => server("array", it)),
-  ];
-}
-
-/** @type {(run: Run) => Zone[]} */
-function zonesOf(run) {
-  const all = stationsOf(run);
-  /** @type {(stations: Station[], site?: string) => Zone} */
-  const zone = (stations, site) => ({
-    site,
-    stations: stations.toSorted((a, b) => Number(b.kind === "node") - Number(a.kind === "node")),
-    nodes: stations.filter((it) => it.kind === "node").length,
-    networks: [...new Set(stations.flatMap((it) => it.networks))],
-  });
-  return [
-    zone(all.filter((it) => !it.site && it.kind === "node")),
-    ...run.topology.sites.map(({ name }) =>
-      zone(
-        all.filter((it) => it.site === name),
-        name,
-      ),
-    ),
-    zone(all.filter((it) => !it.site && it.kind !== "node")),
-  ].filter((it) => it.site || it.stations.length);
-}
-
-/**
- * Gives the zones as few rows as the width allows.
- * @type {(run: Run, zones: Zone[], width: number, gutter: number) =>
- *   { columns: Column[], card: number }}
- */
-function divide({ members: { length: nodes } }, zones, width, gutter) {
-  const narrowest = nodes > 16 ? 62 : nodes > 8 ? 66 : 104;
-  const count = (/** @type {Zone} */ it, /** @type {number} */ rows) =>
-    Math.max(1, Math.ceil(it.nodes ? it.nodes / rows : it.stations.length / Math.max(3, rows)));
-  const small = width < 500 ? narrowest : SMALL_WIDTH;
-  const widest = (/** @type {number} */ rows) => {
-    let [left, cards] = [width, 0];
-    for (const it of zones) {
-      left -=
-        count(it, rows) * (gutter + (it.nodes ? 0 : small)) + (it.site ? 3 * SITE_PADDING : 0);
-      cards += it.nodes ? count(it, rows) : 0;
-    }
-    return Math.floor(left / Math.max(1, cards));
-  };
-  let rows = 1;
-  while (widest(rows) < narrowest && zones.some((it) => it.nodes > rows)) rows += 1;
-  const card = Math.max(narrowest, Math.min(CARD_WIDTH_MAX, widest(rows)));
-  let x = 0;
-  const columns = zones.map((zone) => {
-    const [columns, cell] = [count(zone, rows), zone.nodes ? card : small];
-    const own = {
-      ...zone,
-      x,
-      columns,
-      cell,
-      width: columns * (cell + gutter) + (zone.site ? 2 * SITE_PADDING : 0),
-    };
-    x += own.width + (zone.site ? SITE_PADDING : 0);
-    return own;
-  });
-  const margin = Math.max(0, (width - x) / 2);
-  return { card, columns: columns.map((it) => ({ ...it, x: it.x + margin })) };
-}
+/** The room of one client, and the least room of the summary beside it. */
+const [CLIENT_WIDTH, SUMMARY_WIDTH] = [380, 330];
 
 /**
  * Each bar spans its zones, in the first row where it meets no other.
@@ -131,7 +41,7 @@ const networkBars = ({ topology }, columns, top) =>
   stackBars(
     topology.networks.map(({ name, site }) => {
       const own = columns.filter((it) => it.networks.includes(name) || (site && it.site === site));
-      const inset = (/** @type {Column} */ it) => (it.site ? SITE_PADDING : 1);
+      const inset = (/** @type {Column} */ it) => (it.isFramed ? 0 : 1);
       return [
         name,
         (own.length ? own : columns).map((it) => ({
@@ -147,11 +57,11 @@ const networkBars = ({ topology }, columns, top) =>
  * @type {(column: Column, top: number, cardHeight: number, gutter: { left: number, all: number }) =>
  *   Placed[]}
  */
-function place({ stations, columns, cell, x: left, site, networks }, top, cardHeight, gutter) {
+function place({ stations, columns, cell, x: left, networks }, top, cardHeight, gutter) {
   let [y, bottom] = [top, top];
   return stations.map((station, at) => {
     if (at > 0 && at % columns === 0) y = bottom + ROW_GAP;
-    const x = left + (site ? SITE_PADDING : 0) + (at % columns) * (cell + gutter.all) + gutter.left;
+    const x = left + (at % columns) * (cell + gutter.all) + gutter.left;
     const box = { x, y, width: cell, height: station.kind === "node" ? cardHeight : SMALL_HEIGHT };
     const below = station.shares.map((_, at) => ({
       ...box,
@@ -196,10 +106,8 @@ const networkCables = ({ name, kind, networks, box, isFirst, slots }, bars) =>
 function storage({ topology, frames }, placed, top, width) {
   /** @type {Pick<Layout, "arrays" | "paths" | "disks">} */
   const { arrays, paths, disks } = { arrays: [], paths: [], disks: [] };
-  const [pitch, perRow] = [
-    SMALL_WIDTH + 12,
-    Math.max(1, Math.floor((width - 8) / (SMALL_WIDTH + 12))),
-  ];
+  const diskWidth = Math.min(220, Object.keys(topology.capacities).reduce((most, it) => Math.max(most, textWidth(it, 11, true) + 30), SMALL_WIDTH));
+  const [pitch, perRow] = [diskWidth + 12, Math.max(1, Math.floor((width - 8) / (diskWidth + 12)))];
   const copies = frames.find((it) => it.cluster)?.cluster?.copies;
   let y = top;
   topology.arrays.forEach(({ name, networks }, slot) => {
@@ -207,7 +115,7 @@ function storage({ topology, frames }, placed, top, width) {
     const bar = {
       name,
       x: 2,
-      y: (y += 15),
+      y: (y += 12),
       width: width - 4,
       more: own.length - DISKS_MAX,
     };
@@ -232,8 +140,8 @@ function storage({ topology, frames }, placed, top, width) {
       const row = Math.floor(at / perRow);
       const box = {
         x: left + (at % perRow) * pitch,
-        y: bar.y + 13 + row * (SMALL_HEIGHT + 8),
-        width: SMALL_WIDTH,
+        y: bar.y + 11 + row * (SMALL_HEIGHT + 8),
+        width: diskWidth,
         height: SMALL_HEIGHT,
       };
       const middle = box.x + box.width / 2;
@@ -278,54 +186,56 @@ const uplinks = ({ topology }, routers, networks) =>
   );
 
 /**
- * The layout for a width. It is wider if the sites do not fit side by side.
- * @type {(run: Run, wanted: number, hasSummary?: boolean) => Layout}
+ * The lines above the networks: the summary, the alarm of a split brain, and the clients. Where there
+ * is room, the summary stands beside those.
+ * @type {(run: Run, width: number, islands: Box[], options: Options) => Pick<Layout, "summary" | "alarm" | "clients"> & { bottom: number }}
  */
-export function layOut(run, wanted, hasSummary = true) {
-  const { topology } = run;
-  const zones = zonesOf(run);
-  const left = CABLE_GAP * (1.5 + Math.max(1, ...zones.map((it) => it.networks.length)));
-  const gutter = { left, all: left + CABLE_GAP * (1 + topology.arrays.length) + (run.members.length > 4 ? 0 : 10) };
-  const { columns, card } = divide(run, zones, wanted, gutter.all);
-  const width = Math.max(wanted, ...columns.map((it) => it.x + it.width + 1));
-  const style = cardStyle(run, card);
-  const hasAlarm = run.frames.some((it) =>
-    Object.values(it.groups ?? {}).some((role) => role?.split_brain),
-  );
-  const summaryLines = !hasSummary ? 0 : width < 560 ? 2 : 1;
-  const top = 22 * (summaryLines + Number(hasAlarm));
-  const routers = stackBars(
-    topology.routers.map((it) => [it.name, [{ x: 1, width: width - 2 }]]),
-    top,
-  );
-  const siteTop = top + routers.length * BAR_HEIGHT + (topology.sites.length ? 10 : 0);
-  const networks = networkBars(run, columns, siteTop + (topology.sites.length ? 20 : 0));
-  const cardTop = Math.max(siteTop, ...networks.map((it) => it.y)) + 14;
+function head(run, width, islands, { hasSummary = true, isBare }) {
+  const all = [...clientRoles(run)].flatMap(([role, own]) => (role === null ? [] : [own]));
+  const count = all.reduce((most, own) => Math.max(most, Math.min(NAMED_MAX, own.filter((it) => it.name).length)), 1);
+  const isBeside = hasSummary && all.length > 0 && !islands.length && width >= count * CLIENT_WIDTH + SUMMARY_WIDTH;
+  const line = (/** @type {number} */ y, lines = 1) => ({ x: 0, y, width, height: lines * LINE_HEIGHT });
+  const above = hasSummary && !isBeside ? line(0, width < 560 ? 2 : 1) : undefined;
+  const hasAlarm = !isBare && run.frames.some((it) => Object.values(it.groups ?? {}).some((role) => role?.split_brain));
+  const alarm = hasAlarm ? line(above?.height ?? 0) : undefined;
+  const top = (above?.height ?? 0) + (alarm?.height ?? 0);
+  if (!all.length) return { summary: above, alarm, bottom: top };
+  const room = isBeside ? count * CLIENT_WIDTH : width;
+  const height = clientHeight(Math.min(room / (islands.length ? 1 : count), ...islands.map((it) => it.width)) - 12, all.flat().some((it) => it.writes));
+  const clients = { x: 0, y: top + (islands.length ? 8 : 2), width: room, height };
+  const summary = isBeside ? { ...line(top + 6, 2), x: room + 10, width: width - room - 10 } : above;
+  return { summary, alarm, clients, bottom: clients.y + height + 10 };
+}
+
+/**
+ * The layout for a width. It is wider if the sites or islands do not fit side by side.
+ * @type {(scene: Scene, wanted: number, options?: Options) => Layout}
+ */
+export function layOut(scene, wanted, options = {}) {
+  const [{ run, now }, { rows = 7, isBare }] = [scene, options];
+  const all = framesOf(scene, options);
+  const left = CABLE_GAP * (1.5 + Math.max(1, ...all.flatMap((it) => it.zones).map((it) => it.networks.length)));
+  const gutter = { left, all: left + CABLE_GAP * (1 + run.topology.arrays.length) + (now.cluster.members.length > 4 || peakLoad(run).roles > 7 ? 0 : 10) };
+  const { frames, card, width } = divide(scene, all, wanted, gutter.all);
+  const [columns, style] = [frames.flatMap((it) => it.columns), cardStyle(scene, card, rows)];
+  const [sites, islands] = [frames.filter((it) => it.site), frames.filter((it) => it.machines)];
+  const { bottom: top, ...lines } = head(run, width, islands.map((it) => ({ ...it, y: 0, height: 0 })), options);
+  const routers = stackBars(run.topology.routers.map((it) => [it.name, [{ x: 1, width: width - 2 }]]), top);
+  const siteTop = top + routers.length * BAR_HEIGHT + (sites.length ? 6 : 0);
+  const networks = networkBars(run, columns, siteTop + (sites.length ? 16 : 0));
+  const cardTop = Math.max(siteTop, ...networks.map((it) => it.y)) + 12;
   const stations = columns.flatMap((it) => place(it, cardTop, style.height, gutter));
   const boxes = stations.flatMap((it) => [it.box, ...it.below]);
-  const siteBottom =
-    Math.max(cardTop, ...boxes.map((it) => it.y + it.height)) + (topology.sites.length ? 8 : 0);
+  const siteBottom = Math.max(cardTop, ...boxes.map((it) => it.y + it.height)) + (sites.length || islands.length ? PADDING : 0);
   const { bottom, ...stored } = storage(run, stations, siteBottom, width);
-  /** @type {(column: Column) => Box} */
-  const frame = ({ x, width }) => ({
-    x: x + 1,
-    y: siteTop,
-    width: width - 1,
-    height: siteBottom - siteTop,
-  });
-  const lost = { x: 2, y: bottom + 2, width: width - 4, height: 22 };
+  /** @type {(frame: { x: number, width: number }, y: number) => Box} */
+  const boxOf = ({ x, width }, y) => ({ x: x + 1, y, width: width - 2, height: siteBottom - y });
+  const lost = { x: 2, y: bottom + 1, width: width - 4, height: 20 };
   return {
-    width,
-    height: lost.y + lost.height,
-    summaryLines,
-    style,
-    routers,
-    networks,
-    stations,
-    ...stored,
-    sites: columns.flatMap((it) => (it.site ? [{ name: it.site, box: frame(it) }] : [])),
+    width, height: lost.y + (isBare ? 0 : lost.height), style, routers, networks, stations, lost: isBare ? undefined : lost, ...lines, ...stored,
+    sites: sites.map((it) => ({ name: it.site ?? "", box: boxOf(it, siteTop) })),
+    islands: islands.map((it) => ({ machines: it.machines ?? [], box: boxOf(it, lines.clients ? lines.clients.y - PADDING : top) })),
     cables: stations.flatMap((it) => networkCables(it, networks)),
     uplinks: uplinks(run, routers, networks),
-    lost,
   };
 }

@@ -1,11 +1,23 @@
 // The way through the questions of a lesson.
 
 /** @import { Question } from "./types.js" */
-import { answerTo, forget, lessonRun, openQuestion, record } from "./notebook.mjs";
+import { perform } from "./actions.mjs";
+import { askFirst, showError } from "./dialogs.mjs";
+import { keep } from "./keeping.mjs";
+import { answerTo, forget, lessonItem, lessonRun, openQuestion, record } from "./notebook.mjs";
 import { go, pause, toggle } from "./player.mjs";
-import { perform, pushed, show, simulate } from "./runs.mjs";
+import { openLab, pushed, show, simulate } from "./runs.mjs";
 import { state, update } from "./store.mjs";
 import { find } from "./ui.mjs";
+
+const NUMBERS = ["zero", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten", "eleven", "twelve"];
+
+/** @param {string} lab Opens a lab at its open question, with the commands that were tried on a task. */
+export async function openLesson(lab) {
+  if (!await openLab(lab)) return;
+  const [task, deed] = [openTask(), lessonItem(state.run?.lab.name ?? "")?.deed];
+  if (task && task.line === deed?.[0]) await tryCommand(task, "Trying your commands", deed[1]);
+}
 
 /** The question of the moment shown; before the first one, that one. */
 export function shownQuestion() {
@@ -23,25 +35,27 @@ export function openTask() {
 /** @type {(question: Question, given: string) => void} */
 export function answer(question, given) {
   const normal = (/** @type {string} */ text) =>
-    (question.kind === "nodes" ? text.split(", ").sort().join() : text.trim().toLowerCase());
+    (question.kind === "nodes" ? text.split(", ").sort().join() : text.trim().toLowerCase().replace(/^\w+$/, (it) => `${NUMBERS.includes(it) ? NUMBERS.indexOf(it) : it}`));
   record(question, given, normal(given) === normal(question.answer));
 }
 
 /** @type {(task: Question, label: string, step: string) => Promise<void>} */
 export async function tryCommand(task, label, step) {
   const commands = [state.request.deed?.[1], step].filter(Boolean).join("; ");
-  const wanted = { ...state.request, deed: /** @type {[number, string]} */ ([task.line, commands]), until: 0 };
-  const run = !state.busy && await simulate(wanted, label);
+  const wanted = { ...state.request, deed: /** @type {[number, string]} */ ([task.line, commands]) };
+  const run = await simulate(wanted, label);
   if (!run) return;
   show(run, { request: wanted, undo: pushed() });
   go(Infinity);
   if (run.deed?.is_done) record(task, commands, true);
+  keep();
 }
 
 /** Leaves what was tried, and shows the lesson's own run again. */
 export function backToLesson() {
   const [first] = state.undo;
   if (first) show(first.run, { ...first, undo: [] });
+  keep();
 }
 
 /** @param {Question} task */
@@ -57,10 +71,10 @@ export function nextQuestion() {
   go(openQuestion()?.frame ?? 0);
 }
 
-export function startAgain() {
+export const startAgain = () => askFirst("Once more", "This deletes your answers to this lesson.", "Delete them", () => {
   forget(state.run?.lab.name ?? "");
   nextQuestion();
-}
+});
 
 export const skipQuestions = () => update({ teach: false });
 
@@ -71,8 +85,9 @@ export function watch(question) {
   find("#map")?.scrollIntoView({ block: "nearest" });
 }
 
-/** @type {(question: Question, index: number) => void} */
-export function whatIf({ line, at, offers }, index) {
+/** @type {(question: Question, index: number) => Promise<void>} */
+export async function whatIf({ line, at, offers }, index) {
   backToLesson();
-  perform({ at, offer: [line, index] }, offers[index]);
+  const outcome = await perform({ at, offer: [line, index], label: `What if ${offers[index]}?` });
+  if (outcome?.error && !state.request.acts.length) showError(outcome.error.reason);
 }

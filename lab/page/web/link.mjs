@@ -1,80 +1,42 @@
 // The address of the page. It names a view, a ticket or an own cluster, or holds lab, seed, actions
 // and moment for whoever gets it. After a `/` comes the list that is shown.
 
-/** @import { Card, Place, Run, State } from "./types.js" */
-import { openManaged, openTicket } from "./administered.mjs";
+/** @import { Card, Item, Place, Run, State } from "./types.js" */
 import { canSimulate } from "./backend.mjs";
-import { savedCluster } from "./clusters.mjs";
 import { openBuilder, startEmpty } from "./editing.mjs";
 import { shelfName, title } from "./header.mjs";
 import { actionsDone } from "./history.mjs";
+import { allItems, items, versionsOf } from "./items.mjs";
+import { labOf, openCard, openItem, openTicket, ticketNamed } from "./keeping.mjs";
+import { openLesson } from "./lesson.mjs";
 import { openLive } from "./live.mjs";
-import { goToTime, pause } from "./player.mjs";
-import { openLab, simulate } from "./runs.mjs";
+import { packedPlace, unpackedPlace } from "./places.mjs";
+import { pause } from "./player.mjs";
+import { openLab } from "./runs.mjs";
 import { store, stored } from "./storage.mjs";
 import { data, state, subscribe, update } from "./store.mjs";
-import { fromBase64, toBase64 } from "./text.mjs";
+import { openTour } from "./tour.mjs";
 import { showList } from "./tree.mjs";
 
 /** Milliseconds without a change after which the address is brought up to date. */
 const LINK_DELAY = 300;
 const OWN = "cluster=";
 
-/**
- * Version 2 refers to the questions of a lesson by their index, so that lessons can be reworded.
- * Version 3 counts the lines of the summary among the sentences, and frames in which only the
- * service of clients changes. Version 4 may have an administrator's history.
- */
-const VERSION = 4;
-
-/** @type {(input: BlobPart, how: GenericTransformStream) => Response} */
-const through = (input, how) => new Response(new Blob([input]).stream().pipeThrough(how));
-
-/**
- * A place whose references to questions are translated.
- * @type {(place: Place, translate: (question: number) => number) => Place}
- */
-const withQuestions = (place, translate) => ({
-  ...place,
-  acts: place.acts?.map((it) => (it.offer ? { ...it, offer: [translate(it.offer[0]), it.offer[1]] } : it)),
-  deed: place.deed && [translate(place.deed[0]), place.deed[1]],
-});
-
-/** @type {(run: Run) => Place} */
-function currentPlace({ lab, report, seed }) {
-  const { request: { acts, deed, until }, time, frame, sentence, teach, draft, manager } = state;
-  if (manager) return { version: VERSION, lab: lab.text, ...manager.start, history: manager.history, time };
-  const place = {
-    version: VERSION, time, at: frame, stop: sentence, trace: report?.trace, seed, acts, deed, until, teach,
-    build: Boolean(draft),
-  };
-  // The lab that a page is opened with may be anybody's file, whatever its name is.
-  const isLesson = lab.name !== data.open && data.labs.some((it) => it.name === lab.name && it.text === lab.text);
-  if (!isLesson) return { ...place, lab: lab.text };
-  return withQuestions({ ...place, name: lab.name }, (line) => data.questions[lab.name].findIndex((it) => it.line === line));
-}
-
 /** @type {() => string | undefined} The address of what has a name, and so needs no more. */
 function namedAddress() {
-  const { view, manager, run, draft } = state;
+  const { view, work, run, draft, isTour } = state;
   if (view) return view;
   if (data.live) return "live";
-  if (manager?.isOwn) return OWN + encodeURIComponent(manager.title);
-  if (manager?.ticket) return run?.lab.name;
+  if (isTour) return "tour";
+  if (work.cluster) return OWN + encodeURIComponent(work.cluster);
+  if (run?.ticket && ticketNamed(run.lab.name)) return run.lab.name;
   return draft && !run ? "build" : undefined;
 }
 
-/** @param {Run} run */
-async function packedAddress(run) {
-  const packed = through(JSON.stringify(currentPlace(run)), new CompressionStream("deflate-raw"));
-  const text = toBase64(new Uint8Array(await packed.arrayBuffer()));
-  return text.replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, "");
-}
-
 /** What is open. The browser's Back goes from one of these to the one before. */
-const currentPage = () => (state.draft && !state.view ? "build" : namedAddress() ?? state.run?.lab.text);
+const currentPage = () => state.view ?? (data.live ? "live" : state.work.id || undefined);
 
-/** @type {() => { hash: string, title: string, icon: string, actions: number } | undefined} */
+/** @type {() => { hash: string, work?: string, title: string, icon: string, actions: number } | undefined} */
 export const lastVisited = () => stored("last");
 
 /** Identifies the entries of the browser's history that show lists of what is open now. */
@@ -92,90 +54,65 @@ export async function visitList(list) {
   await currentLink();
 }
 
+/** @type {(run: Run) => Promise<string>} The link that shows the present moment in any browser. */
+export const linkToMoment = async (run) => `${location.href.split("#")[0]}#${await packedPlace(run)}/${state.list}`;
+
 /** Brings the address up to date, and returns it. */
 export async function currentLink() {
-  const [{ run, view, list, audit, explained }, page] = [state, currentPage()];
-  const place = namedAddress() ?? (run && await packedAddress(run));
+  const [{ run, view, list, audit, assumed, explained, work }, page] = [state, currentPage()];
+  const place = namedAddress() ?? (run && await packedPlace(run));
   if (!place || page !== currentPage()) return location.href;
   const hash = view || !run ? place : `${place}/${list}`;
   // Browsers limit how often a page may change its address, and a running lab changes all the time.
   if (data.live && location.hash === `#${hash}`) return location.href;
   // What was found in the reader's files is too large for an address, and too private.
-  history.replaceState({ visit, ...(view === "why" ? { explained } : { audit: view ? undefined : audit }) }, "", `#${hash}`);
+  history.replaceState({ visit, ...(view === "why" ? { explained } : !view && { audit, assumed, work: work.id }) }, "", `#${hash}`);
   if (!view && !audit && data.offers) {
-    const icon = { Tickets: "ticket", Lessons: "book", Labs: "lab" }[shelfName() ?? "Labs"];
-    store("last", { hash, title: title(), icon, actions: actionsDone().length });
+    const icon = { Tickets: "ticket", Lessons: "book", Labs: "lab", Tour: "fork" }[shelfName() ?? "Labs"];
+    store("last", { hash, work: work.id, title: title(), icon, actions: actionsDone().length });
   }
   return location.href;
 }
 
-/** @type {(text: string) => Promise<Place | undefined>} */
-async function linkedPlace(text) {
-  try {
-    const bytes = fromBase64(text.replaceAll("-", "+").replaceAll("_", "/"));
-    return await through(bytes, new DecompressionStream("deflate-raw")).json();
-  } catch {
-    return undefined;
-  }
-}
-
-/**
- * A place in a lesson as that lesson is today: its questions may have other lines and times.
- * @type {(place: Place, name: string, lab: string) => Promise<Place>}
- */
-async function inLesson(linked, name, lab) {
-  const all = data.questions[name] ?? [];
-  const place = withQuestions(linked, (it) =>
-    (linked.version ? all[it] : all.find(({ released }) => released?.[0] === it))?.line ?? it);
-  const [first] = place.acts ?? [];
-  const run = first?.offer && await simulate({ lab, seed: place.seed, acts: [], until: 0 });
-  const at = run?.asks.find((it) => it.line === first.offer?.[0])?.at;
-  if (at === undefined || at === first.at) return place;
-  const moved = (/** @type {number} */ time) => time - first.at + at;
-  return { ...place, acts: place.acts?.map((it) => ({ ...it, at: moved(it.at) })), time: moved(place.time ?? 0) };
-}
-
-/** @type {(place: Place, changes: Partial<State>) => Promise<void>} */
-async function openPlace(place, changes) {
-  const { name, build, history, acts = [], seed, deed, until = 0 } = place;
-  const lab = place.lab ?? data.labs.find((it) => it.name === name)?.text;
-  if (!lab) return;
-  if (history) {
-    await openManaged({ title: "", lab, seed: 1, history, start: { acts, seed, deed, until } });
-    return void goToTime(place.time ?? Infinity);
-  }
-  await openLab(lab, name ? await inLesson(place, name, lab) : place, changes);
-  if (build && canSimulate) await openBuilder();
+/** @type {(place: Place & { lab: string }, own: Item | undefined, changes: Partial<State>) => Promise<unknown>} */
+async function openPlace(place, own, changes) {
+  const { lab, seed, acts, build } = place;
+  const isShown = (/** @type {Item} */ it) =>
+    it.kind !== "lesson" && labOf(it) === lab && it.seed === seed && JSON.stringify(it.acts) === JSON.stringify(acts);
+  // An entry of the browser's history may be older than its item, which the next action would overwrite.
+  const item = own ?? allItems().find(isShown);
+  if (item) return openItem(item, isShown(item) ? place : {}, changes);
+  if (place.teach && place.deed && history.state) return openLesson(lab);
+  return await openLab(lab, place, changes) && build && canSimulate && openBuilder();
 }
 
 /** Opens the lab of the page, or else its start screen. */
 async function openFirst() {
   const first = data.film?.lab ?? data.labs.find((it) => it.name === data.open);
   if (data.ticket) await openTicket(data.labs[0]);
-  else await (first ? openLab(first.text) : update({ view: "start" }));
+  else await (first ? openLesson(first.text) : update({ view: "start" }));
 }
 
-/** @type {(address: string) => Promise<string | void>} Opens what an address names, or returns why not. */
+/** @type {(address: string) => Promise<unknown>} Opens what an address names, or returns why not as a text. */
 async function openAddress(address) {
-  const { audit, explained } = history.state ?? {};
-  const named = (/** @type {Card} */ it) => it.name === address;
-  const ticket = (data.ticket && named(data.labs[0]) ? data.labs[0] : undefined) ?? data.offers?.tickets.find(named);
+  const { audit, assumed, explained, work } = history.state ?? {};
+  const [own, named, ticket] = [items.get(work), (/** @type {Card} */ it) => it.name === address, ticketNamed(address)];
   const lab = data.labs.find(named) ?? data.offers?.demos.find(named);
-  if (data.live) return state.manager ? undefined : openLive();
+  if (data.live) return openLive();
+  if (!address) return own ? openItem(own) : openFirst();
   if (address === "start" && data.offers) return update({ view: "start" });
+  if (address === "tour" && data.offers) return openTour();
   if ((address === "audit" || address === "why") && canSimulate) return update({ view: address, explained });
-  if (address === "build" && canSimulate) return startEmpty();
-  if (ticket) return openTicket(ticket);
-  if (lab) return openLab(lab.text);
+  if (address === "build" && canSimulate) return own ? openItem(own) : startEmpty();
+  if (ticket) return own ? openItem(own) : openTicket(ticket);
+  if (lab) return openCard(lab, data.labs.includes(lab));
   if (address.startsWith(OWN)) {
     const name = new URLSearchParams(address).get("cluster") ?? "";
-    const own = savedCluster(name);
-    return own ? openManaged(own) : `This browser has no cluster ${name}. Drop a file with your work on the page to open it.`;
+    const cluster = own ?? versionsOf("cluster", name)[0];
+    return cluster ? openItem(cluster) : `This browser has no cluster ${name}. Drop a file with your work on the page to open it.`;
   }
-  const place = await linkedPlace(address);
-  if (!place) return address ? "The address is incomplete, or not one of this page." : openFirst();
-  if (place.name && !data.labs.some((it) => it.name === place.name)) return `The link leads to the lab ${place.name}, which this page does not have.`;
-  return openPlace(place, { audit });
+  const place = await unpackedPlace(address);
+  return typeof place === "string" ? place : openPlace(place, own, { audit, assumed });
 }
 
 /** What the newest entry of the browser's history shows, and how many addresses are being opened. */
@@ -188,7 +125,8 @@ export async function followLink() {
   visit = history.state?.visit ?? Math.random();
   pause();
   update({ dialog: undefined, menu: undefined });
-  const note = await openAddress(address);
+  const why = await openAddress(address);
+  const note = typeof why === "string" && why;
   if (!data.live && (note || (address && !currentPage()))) await openFirst();
   if (note) update({ note });
   if (list) showList(list);
@@ -209,7 +147,8 @@ export function keepAddressCurrent() {
       history.pushState(null, "", `#${namedAddress() ?? ""}`);
     }
     shownPage = currentPage();
-    if (isNew) currentLink();
+    // A reload right after the first action finds its item by this.
+    if (isNew || (!state.view && !data.live && history.state?.work !== state.work.id)) currentLink();
     if (!state.busy) timer = setTimeout(currentLink, data.live ? 0 : LINK_DELAY);
   });
   // The address of an earlier list may lack the actions since then.

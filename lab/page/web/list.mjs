@@ -2,7 +2,7 @@
 
 /** @import { Entry } from "./api.js" */
 /** @import { Scene, View } from "./types.js" */
-import { ADD_DISK, ADD_NODE, ADD_ROLE } from "./commands.mjs";
+import { ADD_DISK, ADD_NODE, addRole } from "./commands.mjs";
 import { Details } from "./details.mjs";
 import { Grid, cellText } from "./grid.mjs";
 import { glyph } from "./icons.mjs";
@@ -14,8 +14,8 @@ import { openPopup } from "./popup.mjs";
 import { state, update } from "./store.mjs";
 import { html } from "./ui.mjs";
 
-/** @type {Record<string, Entry>} */
-const ADD = { roles: ADD_ROLE, nodes: ADD_NODE, disks: ADD_DISK };
+/** @type {Record<string, (scene: Scene) => Entry>} */
+const ADD = { roles: addRole, nodes: () => ADD_NODE, disks: () => ADD_DISK };
 
 /** @type {(original: Entry, kind?: string) => View} A menu entry as a button. */
 export function entryButton(original, kind) {
@@ -43,7 +43,7 @@ export function ObjectList({ scene, list }) {
   const name = selected?.kind === "resource" ? selected.name.slice((listed?.name.length ?? 0) + 1) : row?.cells[0];
   return html`<section id="list" aria-labelledby="list-title"><header class="row">
       <h2 id="list-title">${title} <span class="soft">(${words && `${rows.length} of `}${all.length})</span></h2>${field}<${PictureToggle} />
-      ${ADD[list] && entryButton(ADD[list])}
+      ${ADD[list] && entryButton(ADD[list](scene))}
       <button id="actions" disabled=${!row} aria-haspopup="menu" onClick=${(/** @type {Event} */ event) => selected && openMenu(event, selected)}>
         <span>Actions${row && ` for ${name}`}</span>${glyph("down")}</button></header>
     ${!quorateNode(scene.now) && html`<p class="callout unsure">No node has quorum: Failover Cluster Manager could not connect now.</p>`}

@@ -1,21 +1,23 @@
 // The rows of the lists of objects, with the columns of Failover Cluster Manager.
 
-/** @import { Row, Scene, Snapshot, Status } from "./types.js" */
-import { CLUSTER_USE } from "./cables.mjs";
+/** @import { Role, Row, Scene, Snapshot, Status } from "./types.js" */
 import { MACHINES, WITNESSES } from "./cards.mjs";
+import { waitingWords } from "./clients.mjs";
 import * as health from "./health.mjs";
-import { quorateNode, resourceIcon, resourceOfDisk, resourceStatus, resourcesOf, roleType, rolesOf } from "./objects.mjs";
+import { networkName, networkUse, quorateNode, resourceIcon, resourceOfDisk, resourceStatus, resourcesOf, roleType, rolesOf } from "./objects.mjs";
 import { MEANINGS } from "./properties.mjs";
+import { currentClientTime } from "./store.mjs";
 import { capacity, listed } from "./text.mjs";
 
-/** @type {(now: Snapshot, name: string) => string} */
-function roleInformation(now, name) {
+/** @type {(scene: Scene, role: Role) => string} */
+function roleInformation(scene, role) {
+  const [{ now }, { name }] = [scene, role];
   const { resources = {}, replicas } = now.groups[name] ?? {};
   const states = Object.values(resources);
   const online = states.filter((it) => it === "Online").length;
   return [
     online < states.length && `${online} of ${states.length} online`,
-    states.length > 0 && !now.served[name]?.by && (online < states.length ? "clients wait" : "Clients wait"),
+    waitingWords(scene, role, currentClientTime()),
     ...Object.entries(replicas ?? {}).map((it) => it.join(": ")),
   ].filter(Boolean).join("; ");
 }
@@ -31,7 +33,7 @@ const roles = (scene) => rolesOf(scene).map((role) => {
   const [{ now }, { name }, { type, icon }] = [scene, role, roleType(role)];
   const status = health.roleStatus(now, name);
   const priority = MEANINGS.Priority[now.properties[`group ${name}`]?.Priority ?? role.priority] ?? "";
-  return { kind: "group", name, icon, cells: [name, status, type, ownerOf(now, name), priority, roleInformation(now, name)] };
+  return { kind: "group", name, icon, cells: [name, status, type, ownerOf(now, name), priority, roleInformation(scene, role)] };
 });
 
 /** @type {(scene: Scene) => Row[]} */
@@ -58,11 +60,11 @@ const disks = (scene) => Object.entries(scene.run.topology.capacities).map(([nam
 /** @type {(scene: Scene) => Row[]} */
 const networks = ({ run: { topology }, now }) => topology.networks
   .filter(({ name }) => topology.machines.some((it) => now.cluster.members.includes(it.name) && it.networks.includes(name)))
-  .map(({ name, role, subnet }) => {
-    const [state, own] = [now.cluster.networks[name], health.networkStatus(now, name)];
-    const use = MEANINGS.Role[now.properties[`network ${name}`]?.Role] ?? CLUSTER_USE[role];
-    const status = state ? health.stateOfNetwork(state) : "–";
-    return { kind: "network", name, icon: "net", cells: [name, status, use, subnet, own.word === "Up" || own.word === state ? "" : own.word] };
+  .map((network) => {
+    const [{ name, subnet }, word] = [network, now.cluster.networks[network.name]];
+    const own = health.networkStatus(now, name);
+    return { kind: "network", name, icon: "net", cells: [networkName(now, name), word ? health.stateOfNetwork(word) : "–", networkUse(now, network),
+      subnet, own.word === "Up" || own.word === word ? "" : own.word] };
   });
 
 /** @type {(scene: Scene) => Row[]} The cluster itself, and what has no other list. */

@@ -1,7 +1,7 @@
 // The line under the picture with the roles that are lost, so that they are in sight in any lab.
 
 /** @import { Box, CardStyle, Role, Scene, Status, View } from "./types.js" */
-import { unowned } from "./cards.mjs";
+import { unowned } from "./chips.mjs";
 import { SEVERITY, roleStatus } from "./health.mjs";
 import { icon, ink, label, textWidth } from "./shapes.mjs";
 import { counted, grouped, listed } from "./text.mjs";
@@ -13,7 +13,7 @@ const KINDS_MAX = 3;
 
 /**
  * The roles that a node owns and does not run, or that nobody monitors: a text for each status.
- * @type {(scene: Scene) => (Status & { text: string })[]}
+ * @type {(scene: Scene) => (Status & { text: string, short: string })[]}
  */
 function lostOnNodes({ run, now }) {
   const lost = run.topology.groups
@@ -24,7 +24,7 @@ function lostOnNodes({ run, now }) {
     const [{ word, health }] = alike.toSorted((a, b) => SEVERITY.indexOf(a.health) - SEVERITY.indexOf(b.health));
     const nodes = run.members.filter((node) => alike.some((it) => it.owner === node));
     const where = nodes.length > 3 ? `${nodes.length} nodes` : listed(nodes);
-    return { word, health, text: `${counted(alike.map((it) => it.name))} on ${where}: ${word}` };
+    return { word, health, text: `${counted(alike.map((it) => it.name))} on ${where}: ${word}`, short: `${alike.length}: ${word}` };
   });
 }
 
@@ -36,11 +36,11 @@ export function lostRoles(scene, ownerless, box, style) {
   const width = Math.min(needed, ownerless ? box.width / 2 : box.width);
   const y = box.y + box.height / 2;
   let x = box.x;
-  const drawn = lost.map(({ health, text }, at) => {
+  const drawn = lost.map(({ health, text, short }, at) => {
     const [left, room] = [x, (widths[at] * width) / needed];
     x += room;
     return html`<g class="lost">${icon(health, left, y, SIZE)}
-      ${label(text, left + ICON, y, { size: SIZE, bold: true, room: room - ICON - 6, fill: ink(health) })}</g>`;
+      ${label([text, short], left + ICON, y, { size: SIZE, bold: true, room: room - ICON - 6, fill: ink(health) })}</g>`;
   });
   return [drawn, ownerless && unowned(scene, ownerless, { ...box, x, width: box.width - width }, style)];
 }

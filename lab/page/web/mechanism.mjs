@@ -1,10 +1,10 @@
-// What goes on between two sentences: countdowns, health polls, and clients.
+// What goes on between two sentences: countdowns and health polls.
 
-/** @import { LogEvent, Role, Run, Silence, Snapshot, Workload } from "./types.js" */
+/** @import { LogEvent, Role, Run, Scene, Silence, Workload } from "./types.js" */
 import { useMemo } from "preact/hooks";
-import { histories, lastIndex } from "./recording.mjs";
-import { state } from "./store.mjs";
-import { counted, grouped, listed, seconds } from "./text.mjs";
+import { rolesOf } from "./objects.mjs";
+import { lastIndex } from "./recording.mjs";
+import { clock, grouped, listed, seconds } from "./text.mjs";
 import { html } from "./ui.mjs";
 
 /** Lines of each kind. */
@@ -54,97 +54,29 @@ function Polls({ run, frame, role, time }) {
   return shown.some(Boolean) && html`<li class="polls">${role.name}/${resource} ${shown}</li>`;
 }
 
-/**
- * The node that serves the clients of a role; empty if none does.
- * @type {(now: Snapshot, name: string) => string}
- */
-const server = (now, name) => now.served[name]?.by ?? "";
-
-/**
- * The clients of a role. They have been served, or have waited, `since` a time; `isAffected` if
- * they were served by another node or not at all after the role's first start.
- * @typedef {{ role: Role, by: string, since: number, isAffected: boolean, outage?: string }} Clients
- */
-
-/**
- * Those who wait first, then those who were affected last.
- * @type {(run: Run, frame: number) => Clients[]}
- */
-function clientsOf(run, frame) {
-  const all = histories(run, "served", server);
-  const roles = run.topology.groups
-    .filter((it) => !it.core && run.snapshots[frame].groups[it.name]);
-  const clients = roles.map((role) => {
-    const periods = all.get(role.name) ?? [];
-    const at = lastIndex(periods, (it) => it.frame <= frame);
-    const first = periods.findIndex((it) => it.value);
-    const { value: by, from: since } = periods[at];
-    const outage = run.snapshots[frame].served[role.name]?.outage;
-    return { role, by, since, isAffected: first >= 0 && first < at, outage };
-  });
-  const rank = (/** @type {Clients} */ it) => (it.isAffected ? it.since : 0);
-  return clients.length <= LINES_MAX ? clients
-    : clients.sort((a, b) => Number(!b.by) - Number(!a.by) || rank(b) - rank(a));
-}
-
-/** @param {{ alike: Clients[], time: number, isRest?: boolean }} props */
-function ClientLine({ alike, time, isRest }) {
-  const [{ by, since, isAffected, outage }, isOne] = [alike[0], alike.length === 1];
-  const names = alike.map((it) => it.role.name)
-    .sort((a, b) => a.localeCompare(b, "en", { numeric: true }));
-  const roles = isRest && !isOne ? `${names.length} other roles` : counted(names);
-  const nodes = [...new Set(alike.map((it) => it.by))];
-  const wait = isOne ? "waits" : "wait";
-  const what = by
-    ? html`<b class="good">${isOne ? "is" : "are"} served</b> by ${
-      nodes.length > 2 ? `${nodes.length} nodes` : listed(nodes)}`
-    : isRest ? html`<b class="bad">${wait}</b>`
-    : state.manager && !isAffected ? html`<b class="bad">${wait}</b>`
-    : isAffected ? html`<b class="bad">${wait}</b>, for ${seconds(time - since, 0)} ${isOne && outage && html`<small>(${outage})</small>`}`
-    : `${wait} for ${isOne ? "it" : "them"} to start`;
-  return html`<li class="client">${isOne ? "A client" : "Clients"} of ${roles} ${what}</li>`;
-}
-
-/**
- * A line for each of a few roles. Of many, those that fare alike share one.
- * @type {(clients: Clients[], time: number) => unknown}
- */
-function clientLines(clients, time) {
-  const line = (/** @type {Clients[]} */ alike, isRest = false) =>
-    html`<${ClientLine} alike=${alike} time=${time} isRest=${isRest} />`;
-  if (clients.length <= LINES_MAX) return clients.map((it) => line([it]));
-  const all = grouped(clients, (it) =>
-    `${!it.by} ${it.isAffected && Math.round(it.since / (it.by ? 10_000 : 1000))}`);
-  const named = all.filter(([it], at) => at === 0 || it.isAffected || !it.by).slice(0, LINES_MAX);
-  const rest = grouped(all.filter((it) => !named.includes(it)).flat(), (it) => !it.by);
-  return [named.map((it) => line(it)), rest.map((it) => line(it, true))];
-}
-
-/** @param {{ workload: Workload, time: number }} props a client of the lab file, as it was measured */
+/** @param {{ workload: Workload, time: number }} props a client of the lab file that uses no role */
 function MeasuredClient({ workload: { name, from, answered, outages }, time }) {
   const outage = outages.find((it) => it.at <= time && time <= it.at + it.took);
-  const what = !answered ? "never gets an answer"
-    : outage ? html`<b class="bad">waits</b>, for ${seconds(time - outage.at, 0)}` : "has no outage";
-  return html`<li class="client">The client “${name}” on ${from} ${what}</li>`;
+  const what = !answered ? "never gets an answer" : outage ? html`<b class="bad">waits</b> ${clock(time - outage.at)}` : "has no outage";
+  return html`<li>The client “${name}” on ${from} ${what}</li>`;
 }
 
-/** @param {{ run: Run, frame: number, time: number }} props */
-export function Mechanism({ run, frame, time }) {
-  const now = run.snapshots[frame];
+/** @param {{ scene: Scene, frame: number, time: number }} props */
+export function Mechanism({ scene, frame, time }) {
+  const { run, now } = scene;
   const waits = useMemo(() => run.frames.flatMap(({ events = [] }, at) =>
     events.filter((it) => it.wait).map((event) => ({ event, at }))), [run]);
   const open = waits.filter(({ event: { at: since, wait, node = "" }, at }) =>
     at <= frame && time < since + (wait?.length ?? 0) && now.nodes[node]?.life === "running" && now.disks[wait?.of ?? ""] !== node);
   const alike = grouped(open.map((it) => it.event), ({ at, node, wait }) =>
     `${wait?.kind === "challenge" && node} ${Math.round((at + (wait?.length ?? 0)) / 1000)}`);
-  const clients = useMemo(() => clientsOf(run, frame), [run, frame]);
-  const workloads = (run.report?.workloads ?? []).slice(0, LINES_MAX);
+  const roles = rolesOf(scene).length <= LINES_MAX ? rolesOf(scene) : [scene.role ?? []].flat();
+  const workloads = (run.report?.workloads ?? []).filter(({ name }) => !run.clients.some((it) => it.name === name && it.role !== null)).slice(0, LINES_MAX);
   return html`<section id="mechanism" aria-label="Countdowns, polls and clients"><ul>
     ${now.silences.slice(0, LINES_MAX).map((it) => html`<${Missed} silence=${it} time=${time} />`)}
     ${alike.slice(-LINES_MAX).map((it) => html`<${Waiting} events=${it} time=${time} />`)}
-    ${clientLines(clients, time)}
     ${workloads.map((it) => html`<${MeasuredClient} workload=${it} time=${time} />`)}
-    ${clients.slice(0, LINES_MAX).map(({ role }) =>
+    ${roles.map((role) =>
       html`<${Polls} run=${run} frame=${frame} role=${role} time=${time} />`)}
   </ul></section>`;
 }

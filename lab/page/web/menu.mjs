@@ -2,17 +2,17 @@
 
 /** @import { Cluster, Entry, Target } from "./api.js" */
 /** @import { Scene, Selection } from "./types.js" */
-import { ask, errorOf, execute, isLargeScenario, showOutput } from "./administered.mjs";
 import { canAct } from "./backend.mjs";
 import { commandsOf } from "./commands.mjs";
 import { showError } from "./dialogs.mjs";
-import { faultsOf } from "./faults.mjs";
+import { HEAL, faultsOf } from "./faults.mjs";
 import { confirmation } from "./forms.mjs";
 import { openTask, tryCommand } from "./lesson.mjs";
-import { resourceOfDisk, roleNamed } from "./objects.mjs";
-import { go, pause } from "./player.mjs";
+import { networkName, resourceOfDisk, roleNamed, rolesOf } from "./objects.mjs";
+import { carryOut, showResult } from "./outcomes.mjs";
+import { pause } from "./player.mjs";
 import { openPopup } from "./popup.mjs";
-import { actionTime, perform } from "./runs.mjs";
+import { ask, errorOf, errorText } from "./queries.mjs";
 import { propertySheet } from "./settings.mjs";
 import { openSheet } from "./sheet.mjs";
 import { currentScene, state, update } from "./store.mjs";
@@ -45,7 +45,8 @@ function properties(scene, { kind, name }) {
   const resource = kind === "disk" && resourceOfDisk(scene, name);
   if (resource) return [propertiesEntry({ kind: "resource", name: resource.path })];
   if (kind === "cluster") return [propertiesEntry({ kind })];
-  return ["node", "group", "resource", "network"].includes(kind) ? [propertiesEntry({ kind, name })] : [];
+  if (kind === "network") return [propertiesEntry({ kind, name: networkName(scene.now, name) })];
+  return ["node", "group", "resource"].includes(kind) ? [propertiesEntry({ kind, name })] : [];
 }
 
 /**
@@ -54,8 +55,8 @@ function properties(scene, { kind, name }) {
  */
 export function offered(entry) {
   const [task, entries] = [openTask(), entry.entries?.map(offered)];
-  const isCommand = entry.step && (entry.step !== "{ do: heal }" || task?.heals);
-  const isAllowed = entries ? entries.some((it) => !it.isDisabled) : canAct && !state.ended && (!task || isCommand);
+  const isCommand = entry.step && (entry.step !== HEAL.step || task?.heals);
+  const isAllowed = entries ? entries.some((it) => !it.isDisabled) : canAct && (!task || isCommand);
   return { ...entry, entries, isDisabled: entry.isDisabled || !isAllowed };
 }
 
@@ -65,19 +66,24 @@ export function offered(entry) {
  */
 export const menuOf = (scene, object) => [
   commandsOf(scene, object.kind, object.name),
-  state.manager?.ticket ? [] : faultsOf(scene, object.kind, object.name),
+  scene.run.ticket ? [] : faultsOf(scene, object.kind, object.name),
   properties(scene, object),
 ].map((it) => it.map(offered));
 
-/** Stops the clock. An administered lab takes commands at the end of its history, so it goes there. */
-function holdStill() {
-  pause();
-  if (state.manager) go(Infinity);
+/** @type {(commands: string) => string} The commands for a task as the cmdlets of their menu entries. */
+export function asCmdlets(commands) {
+  const scene = currentScene();
+  if (!scene) return commands;
+  /** @type {(entry: Entry) => Entry[]} */
+  const leaves = (entry) => entry.entries?.flatMap(leaves) ?? [entry];
+  const all = [...scene.now.cluster.members.flatMap((it) => commandsOf(scene, "node", it)),
+    ...rolesOf(scene).flatMap((it) => commandsOf(scene, "group", it.name)), HEAL].flatMap(leaves);
+  return commands.split("; ").map((step) => all.find((it) => it.step === step)?.click?.text ?? step).join("; ");
 }
 
 /** @type {(event: Event, object: Selection) => void} */
 export function openMenu(event, object) {
-  holdStill();
+  pause();
   const scene = currentScene();
   const sections = scene ? menuOf(scene, object) : [];
   if (sections.flat().length) return openPopup(event, object.name, sections, choose);
@@ -88,26 +94,21 @@ export function openMenu(event, object) {
 /** @type {(make: NonNullable<Entry["sheet"]>) => Promise<void>} */
 async function openOnCluster(make) {
   const [reply, scene] = [await ask({ do: "snapshot" }), currentScene()];
-  if (!reply || !scene) return;
-  if (!reply.snapshot) return showError(`The cluster cannot be reached: ${errorOf(reply)}.\nIts nodes, events and logs can still be used.`);
+  const error = errorOf(reply);
+  if (!scene) return;
+  if (error) return showError(`The cluster cannot be reached: ${errorText(error)}.\nIts nodes, events and logs can still be used.`);
   const sheet = make(/** @type {Cluster} */ (reply.snapshot), scene);
   return sheet ? openSheet(sheet) : showError("This is not an object of the cluster.");
 }
 
-/**
- * In a scenario, what a lab file can say becomes a step of it. All else is an administrator's
- * operation, with which the lab leaves its scenario. So is every operation in a large scenario.
- * @param {Entry} entry
- */
-export async function choose({ label, sheet, click, fault, step, warning }) {
-  holdStill();
+/** @param {Entry} entry */
+export async function choose({ label, sheet, click, step, warning }) {
+  pause();
+  if (state.busy) return;
   if (sheet) return openOnCluster(sheet);
   if (!click) return;
   const task = openTask();
   if (task && step) return tryCommand(task, label, step);
   if (warning) return openSheet(confirmation(label.replace("…", ""), warning, click));
-  const isStep = step && !(click.requests[0].do === "cluster" && isLargeScenario());
-  if (!state.manager && (fault || isStep)) return perform({ at: actionTime(), fault, step, label: click.label, shell: click.text }, click.label ?? label);
-  const reply = await execute(click);
-  if (reply) showOutput(click, reply);
+  showResult(click, await carryOut(click));
 }

@@ -1,28 +1,16 @@
-// The progress in all lessons and tickets, which outlives the tab.
+// The progress in lessons and tickets, as items of the store.
 
-/** @import { Progress, Question } from "./types.js" */
-import { followStored, store } from "./storage.mjs";
-import { data, state, update } from "./store.mjs";
+/** @import { Item, Question } from "./types.js" */
+import { isDone } from "./acts.mjs";
+import { allItems, deleteItem, hasContent, newId, saveItem, versionsOf } from "./items.mjs";
+import { data, state } from "./store.mjs";
+import { grouped } from "./text.mjs";
 
-const KEY = "answers";
-
-/**
- * Version 0.1 marked the present history as solved, in place of keeping the solution.
- * @type {(stored: Progress & { isSolved?: boolean }) => Progress}
- */
-const migrated = ({ isSolved, ...progress }) => (isSolved ? { solution: progress.history, ...progress } : progress);
-
-/** @type {Map<string, Progress>} By the name of the lab. */
-export let notebook = new Map();
-followStored(KEY, (entries) => (notebook = new Map(entries.map(([lab, it]) => [lab, migrated(it)]))));
-
-function write() {
-  store(KEY, [...notebook]);
-  update({ hasWorked: true });
-}
+/** @type {(lab: string) => Item | undefined} */
+export const lessonItem = (lab) => versionsOf("lesson", lab)[0];
 
 /** @param {string} lab */
-export const answersTo = (lab) => notebook.get(lab)?.answers ?? [];
+export const answersTo = (lab) => lessonItem(lab)?.answers ?? [];
 
 /** The run that the questions are about, whatever is tried beside it. */
 export const lessonRun = () => (state.request.deed && state.undo[0] ? state.undo[0] : state).run;
@@ -41,46 +29,55 @@ export function answerTo({ line, text }) {
 /** The question that has to be answered before the run goes on. */
 export const openQuestion = () => lessonRun()?.asks.find((it) => !answerTo(it));
 
-/** @type {(question: Question, given: string | null, right: boolean) => void} */
-export function record({ line, text }, given, right) {
+/** @param {Partial<Item>} changes */
+function recordLesson(changes) {
   if (!state.run) return;
-  const { lab, seed } = state.run;
-  notebook.set(lab.name, { seed, answers: [...answersTo(lab.name), { line, question: text, given, right }] });
-  write();
+  const { lab: { name, title }, seed } = state.run;
+  saveItem(lessonItem(name)?.id ?? newId(), { kind: "lesson", name, title: title ?? undefined, seed, ...changes });
 }
 
-/** @type {(name: string, changes: Partial<Progress>) => void} */
-export function recordTicket(name, changes) {
-  notebook.set(name, { answers: [], ...notebook.get(name), ...changes });
-  write();
-}
+/** @type {(question: Question, given: string | null, right: boolean) => void} */
+export const record = ({ line, text }, given, right) =>
+  recordLesson({ answers: [...answersTo(state.run?.lab.name ?? ""), { line, question: text, given, right }], deed: undefined });
 
-/**
- * Takes progress from a file if it goes further than that in this browser. Hints that were shown in
- * either stay counted until the ticket is solved. Returns whether anything was new.
- * @type {(lab: string, other: Progress) => boolean}
- */
-export function merge(lab, other) {
-  const own = notebook.get(lab) ?? { answers: [] };
-  const length = (/** @type {Progress} */ it) => (it.solution ? Infinity : it.answers.length + (it.history?.length ?? 0));
-  const further = notebook.has(lab) && length(own) >= length(other) ? own : other;
-  const help = { hints: Math.max(own.hints ?? 0, other.hints ?? 0), revealed: Boolean(own.revealed || other.revealed) };
-  notebook.set(lab, further.history && !further.solution ? { ...further, ...help } : further);
-  write();
-  return further !== own || (Boolean(own.history) && !own.solution && (help.hints > (own.hints ?? 0) || help.revealed !== Boolean(own.revealed)));
+/** @param {Item["deed"]} deed The commands for a task that is not done yet. */
+export function recordTask(deed) {
+  if (`${lessonItem(state.run?.lab.name ?? "")?.deed}` !== `${deed}`) recordLesson({ deed });
 }
 
 /** @param {string} lab */
 export function forget(lab) {
-  notebook.delete(lab);
-  write();
+  const own = lessonItem(lab);
+  if (own && versionsOf("lesson", lab).length > 1) recordLesson({ answers: [], deed: undefined });
+  else if (own) deleteItem(own.id);
 }
 
 /**
- * The file for `looksalive lessons grade`, which grades for itself.
- * @param {string} name the student's
+ * The work on a ticket that counts: the first solution, or else the latest attempt with the help
+ * that was shown in any.
+ * @type {(name: string) => Item | undefined}
  */
-export const handIn = (name) => JSON.stringify([...notebook].map(([lab, { seed, answers, history, solution, hints = 0, revealed = false }]) => ({
-  version: history ? 3 : 1, name, lab, seed, ...(history && { history: solution ?? history, hints, revealed }),
-  answers: answers.map(({ line, question, given }) => ({ line, question, given })),
-})), null, 2);
+export function ticketProgress(name) {
+  const all = versionsOf("ticket", name);
+  const help = { hints: Math.max(...all.map((it) => it.hints ?? 0)), revealed: all.some((it) => it.revealed) };
+  return all.findLast((it) => it.solution) ?? (all[0] && { ...all[0], ...help });
+}
+
+/** The lessons and tickets that were worked on, one version of each. */
+export const handedItems = () => grouped(allItems().toReversed(), (it) => `${it.kind} ${it.name}`)
+  .flatMap(([{ kind, name }]) => (kind === "ticket" ? ticketProgress(name) : kind === "lesson" ? lessonItem(name) : undefined) ?? [])
+  .filter((it) => hasContent({ ...it, deed: undefined }));
+
+/**
+ * The file for `looksalive lessons grade`, which grades for itself. It has the lowest version that
+ * can hold it, so that a trainer's older program reads it too.
+ * @param {string} student
+ */
+export const handIn = (student) => JSON.stringify(handedItems().map(({ kind, name, seed, answers, acts, solution, hints = 0, revealed = false }) => {
+  const history = kind === "ticket" && (solution ?? acts).filter(isDone);
+  return {
+    version: !history ? 1 : history.some((it) => it.at !== undefined) ? 4 : 3,
+    name: student, lab: name, seed, ...(history && { history, hints, revealed }),
+    answers: answers.map(({ line, question, given }) => ({ line, question, given })),
+  };
+}), null, 2);

@@ -1,6 +1,6 @@
 // The objects of a cluster at one moment of its run, as an administrator knows them.
 
-/** @import { Resource, Role, Scene, Selection, Snapshot, Status } from "./types.js" */
+/** @import { Network, Resource, Role, Scene, Selection, Snapshot, Status } from "./types.js" */
 import { healthOfState, roleStatus } from "./health.mjs";
 
 /** @type {[type: RegExp, icon: string, role?: string][]} The first that a role has gives its type. */
@@ -33,6 +33,23 @@ export const roleNamed = ({ run }, name) => run.topology.groups.find((it) => it.
 /** @type {(scene: Scene) => Role[]} The roles that exist, without the cluster's own groups. */
 export const rolesOf = ({ run, now }) => run.topology.groups.filter((it) => !it.core && now.groups[it.name]);
 
+/** @type {(scene: Scene, object?: Selection) => Selection | undefined} A role may have another name at another moment. */
+export function underPresentName(scene, object) {
+  if (object?.kind !== "group" || scene.now.groups[object.name]) return object;
+  const id = roleNamed(scene, object.name)?.id;
+  const name = scene.run.topology.groups.find((it) => it.id === id && scene.now.groups[it.name])?.name;
+  return name ? { kind: "group", name } : object;
+}
+
+/** @type {(now: Snapshot, network: string) => string} The cluster's name for a network of the lab. */
+export const networkName = (now, network) => now.properties[`network ${network}`]?.Name ?? network;
+
+/** @type {Record<string, string>} By the lab's words for the use of a network, and by the cluster's numbers. */
+const USES = { clients: "Cluster and Client", cluster: "Cluster Only", none: "None", 3: "Cluster and Client", 1: "Cluster Only", 0: "None" };
+
+/** @type {(now: Snapshot, network: Network) => string} */
+export const networkUse = (now, { name, role }) => USES[now.properties[`network ${name}`]?.Role ?? role];
+
 /** @typedef {Resource & { group: string, path: string }} Placed A resource with its `GROUP/NAME`. */
 
 /** @type {(scene: Scene, group: string) => Placed[]} */
@@ -49,7 +66,7 @@ export const resourceAt = (scene, path) => scene.run.topology.groups.filter((it)
 
 /** @type {(scene: Scene, disk: string) => Placed | undefined} */
 export function resourceOfDisk(scene, disk) {
-  const role = scene.run.topology.groups.find((it) => it.resources.some((one) => one.disk === disk));
+  const role = scene.run.topology.groups.find((it) => it.resources.some((one) => one.disk === disk && scene.now.groups[it.name]?.resources[one.name]));
   return role && resourcesOf(scene, role.name).find((it) => it.disk === disk);
 }
 

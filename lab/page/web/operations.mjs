@@ -8,14 +8,20 @@ const WAIT = 180;
 /** The value of a property that is not set. */
 export const UNSET = "4294967295";
 
-/**
- * A name as lab files and PowerShell both take it.
- * @param {string} name
- */
-export const quoted = (name) => (/^[A-Za-z][\w/-]*$/.test(name) ? name : `'${name.replaceAll("'", "''")}'`);
+/** @type {(text: string) => string} PowerShell takes curly apostrophes for quotation marks too. */
+const inQuotes = (text) => `'${text.replace(/['‘’‚‛]/g, "$&$&")}'`;
+
+/** @param {string} name A name in PowerShell. */
+export const quoted = (name) => (/^[A-Za-z][\w/-]*$/.test(name) ? name : inQuotes(name));
+
+/** @param {string} name A name in a lab file. */
+export const inYaml = (name) => (quoted(name) === name ? name : JSON.stringify(name));
 
 /** @type {(text: string, action: string, keys?: object) => Click} */
 export const call = (text, action, keys) => ({ text, requests: [{ do: "cluster", operation: { action, ...keys }, wait: WAIT }] });
+
+/** @type {(text: string, action: string, keys?: object) => Click} */
+export const read = (text, action, keys) => ({ ...call(text, action, keys), isRead: true });
 
 /** @type {(clicks: Click[], text?: string) => Click} */
 export const together = (clicks, text = clicks.map((it) => it.text).filter(Boolean).join("\n")) =>
@@ -38,7 +44,7 @@ export const getter = ({ kind, name = "" }) => (kind === "cluster" ? "Get-Cluste
   : `Get-Cluster${NOUNS[kind]} ${quoted(kind === "resource" ? name.replace(/^.*?\//, "") : name)}`);
 
 /** @type {(value: string) => string} */
-const literal = (value) => (/^\d+$/.test(value) ? value : `'${value.replaceAll("'", "''")}'`);
+const literal = (value) => (/^\d+$/.test(value) ? value : inQuotes(value));
 
 /** @type {(target: Target, name: string, value: string, isPrivate?: boolean) => Click} */
 export const setProperty = (target, name, value, isPrivate) => (isPrivate

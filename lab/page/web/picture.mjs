@@ -1,74 +1,65 @@
 // The picture of a lab at one moment, as SVG elements for the page and for files.
 
-/** @import { Layout, Placed, Role, Scene, View } from "./types.js" */
+/** @import { Box, Health, Layout, Line, Placed, Role, Scene, View } from "./types.js" */
 import { networkTitles, wiring } from "./cables.mjs";
 import { arrayBox, diskBox, machineBox, nodeCard } from "./cards.mjs";
-import { summary } from "./health.mjs";
+import { quorumStatus, splitBrain, summary } from "./health.mjs";
 import { lostRoles } from "./lost.mjs";
+import { clientLayer } from "./requests.mjs";
 import { icon, ink, label, path, rectangle, selectable, textWidth } from "./shapes.mjs";
-import { listed } from "./text.mjs";
 import { html } from "./ui.mjs";
 
 /**
- * How many nodes and roles have each status. Selecting it selects the cluster.
- * @type {(scene: Scene, layout: Layout) => View}
+ * How many nodes and roles have each status, the worst first. Selecting it selects the cluster.
+ * @type {(scene: Scene, box: Box) => View}
  */
-function healthSummary({ run, now }, { width, summaryLines }) {
-  const parts = summary(run, now).filter(([, counts]) => counts.length);
+function healthSummary({ run, now }, box) {
+  const [parts, isTall] = [summary(run, now).filter(([, counts]) => counts.length), box.height > 30];
   const texts = parts.map(([, counts]) => counts.map((it) => `${it.count} ${it.word}`));
   const widths = texts.map((own) => own.reduce((sum, it) => sum + textWidth(it, 1) + 2.1, 5));
-  const needed = summaryLines > 1 ? Math.max(...widths) : widths.reduce((sum, it) => sum + it, 0);
-  const size = Math.min(13, width / needed);
+  const needed = isTall ? Math.max(...widths) : widths.reduce((sum, it) => sum + it, 0);
+  const size = Math.max(11, Math.min(13, box.width / needed));
   const drawn = parts.map(([title, counts], part) => {
-    const y = 10 + (summaryLines > 1 ? part * 22 : 0);
-    let x = 2 + (summaryLines > 1 || !part ? 0 : widths[0] * size);
+    const y = box.y + 10 + (isTall ? part * 22 : 0);
+    let x = box.x + 2 + (isTall || !part ? 0 : widths[0] * size);
     const head = label(title, x, y, { size, bold: true });
     x += 4 * size;
-    return [
-      head,
-      counts.map(({ health }, at) => {
-        const left = x;
-        x += (textWidth(texts[part][at], 1) + 2.1) * size;
-        return [
-          icon(health, left, y, size),
-          label(texts[part][at], left + 1.3 * size, y, { size }),
-        ];
-      }),
-    ];
+    return [head, counts.map(({ health }, at) => {
+      const left = x;
+      x += (textWidth(texts[part][at], 1) + 2.1) * size;
+      return x <= box.x + box.width + size && [icon(health, left, y, size), label(texts[part][at], left + 1.3 * size, y, { size })];
+    })];
   });
   return html`<g class="summary" ...${selectable("cluster", run.topology.cluster)}>
-    ${rectangle({ x: 0, y: 0, width, height: 22 * summaryLines - 2 },
-      { rx: 4, fill: "none", "pointer-events": "all" })}
-    ${drawn}</g>`;
+    ${rectangle({ ...box, height: box.height - 2 }, { rx: 4, fill: "none", "pointer-events": "all" })}${drawn}</g>`;
+}
+
+/** @type {(scene: Scene, box: Box) => View} */
+function alarm({ run, now }, box) {
+  const { say, why } = splitBrain(run, now) ?? {};
+  return say && html`<g class="alarm" role="alert">${rectangle(box, { rx: 4, fill: ink("bad") })}
+    ${label([`${say} ${why}`, say, "Split brain"], 6, box.y + 11, { size: 14, bold: true, room: box.width - 12, fill: "var(--card)" })}</g>`;
 }
 
 /** @type {(scene: Scene, layout: Layout) => View} */
-function alarm({ run, now }, { width, summaryLines }) {
-  const all = run.topology.groups.filter((it) => now.groups[it.name]?.split_brain);
-  const twice = all.filter((it) => !it.core || all.length === 1).map((it) => it.name);
-  const owners = [...new Set(twice.flatMap((it) => now.groups[it]?.owners ?? []))];
-  if (!owners.length) return undefined;
-  const forced = owners.filter((it) => now.nodes[it]?.forced);
-  const text =
-    `Split brain: ${listed(twice)} ${twice.length > 1 ? "run" : "runs"} on ${listed(owners)}.` +
-    (forced.length ? ` Quorum was forced on ${listed(forced)}.` : "");
-  const y = 22 * summaryLines;
-  return html`<g class="alarm" role="alert">
-    ${rectangle({ x: 0, y, width, height: 22 }, { rx: 4, fill: ink("bad") })}
-    ${label(text, 6, y + 11, { size: 14, bold: true, room: width - 12, fill: "var(--card)" })}</g>`;
-}
-
-/** @type {(scene: Scene, layout: Layout) => View} */
-const sites = ({ run: { topology } }, layout) =>
-  layout.sites.map(
-    ({ name, box }, at) => html`<g class="site">
+const sites = ({ run: { topology } }, layout) => layout.sites.map(({ name, box }, at) => html`<g class="site">
   ${rectangle(box, { rx: 10, fill: "none", stroke: "var(--soft)", "stroke-dasharray": "2 4" })}
-  ${label(`${name}${topology.sites[at].preferred ? " (preferred)" : ""}`, box.x + 7, box.y + 13, {
-    size: 14,
-    bold: true,
-    room: box.width - 24,
-  })}</g>`,
-  );
+  ${label([`${name}${topology.sites[at].preferred ? " (preferred)" : ""}`, name], box.x + 7, box.y + 11, { bold: true, room: box.width - 24 })}</g>`);
+
+/**
+ * The sides of a partition, with torn edges between them, each in the colour of its quorum.
+ * @type {(scene: Scene, layout: Layout) => View}
+ */
+const islands = ({ now }, layout) => layout.islands.map(({ machines, box: { x, y, width, height } }, place) => {
+  const all = machines.flatMap((it) => quorumStatus(now, it) ?? []);
+  const { health } = all.find((it) => it.health === "good") ?? all.find((it) => it.health !== "bad") ?? { health: /** @type {Health} */ ("bad") };
+  const [hasLeft, hasRight] = [place > 0, place < layout.islands.length - 1];
+  /** @type {(left: number, isTorn: boolean, out: number) => Line} From the top down. */
+  const edge = (left, isTorn, out) => [0, 1, 2, 3, 4, 5, 6].map((at) => [left + (isTorn ? 3 * out + (at % 2 ? 4 : -4) : 0), y + (at * height) / 6]);
+  return html`<g class="island" data-machines=${machines.join(" ")} data-health=${health}>
+    <path d="${path([...edge(x, hasLeft, -1), ...edge(x + width, hasRight, 1).toReversed()])}z" fill="var(--soft-fill)" fill-opacity="0.6"
+      stroke=${ink(health)} stroke-width="1.5" stroke-linejoin="round" stroke-dasharray=${health === "bad" ? "6 4" : undefined} /></g>`;
+});
 
 /**
  * The roles of each node; those of no node are under the empty name.
@@ -104,8 +95,15 @@ function failoverArrows({ now }, { stations, style }) {
   });
 }
 
-/** @type {(scene: Scene, layout: Layout) => View} */
-export function picture(scene, layout) {
+/**
+ * The whole picture at a time. The clients move with the clock, so a caller may keep the `rest`.
+ * @type {(scene: Scene, layout: Layout, time: number, rest?: View) => View}
+ */
+export const picture = (scene, layout, time, rest = stillPart(scene, layout)) =>
+  html`<g>${sites(scene, layout)}${islands(scene, layout)}${clientLayer(scene, layout, time)}${rest}</g>`;
+
+/** @type {(scene: Scene, layout: Layout) => View} What changes only from frame to frame. */
+export function stillPart(scene, layout) {
   const {
     run: { topology },
     now: { cluster },
@@ -123,10 +121,10 @@ export function picture(scene, layout) {
   const shares = (/** @type {Placed} */ { shares, below }) =>
     shares.map((name, at) => isShown("witness", name) && diskBox(scene, name, below[at]));
   return html`<g>
-    ${layout.summaryLines > 0 && healthSummary(scene, layout)}${alarm(scene, layout)}${sites(scene, layout)}
+    ${layout.summary && healthSummary(scene, layout.summary)}${layout.alarm && alarm(scene, layout.alarm)}
     ${wiring(scene, layout, isShown)}${networkTitles(scene, layout)}
     ${layout.stations.map((it) => [station(it), shares(it)])}
     ${layout.disks.map((it) => diskBox(scene, it.name, it.box, it.copy))}${failoverArrows(scene, layout)}
-    ${lostRoles(scene, owned.get(""), layout.lost, layout.style)}
+    ${layout.lost && lostRoles(scene, owned.get(""), layout.lost, layout.style)}
   </g>`;
 }

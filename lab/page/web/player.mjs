@@ -1,6 +1,8 @@
 // Moving through the time of a run: by sentence, by second, or playing.
 
+import { isTold } from "./acts.mjs";
 import { openQuestion } from "./notebook.mjs";
+import { underPresentName } from "./objects.mjs";
 import { frameAt, lastIndex } from "./recording.mjs";
 import { data, state, update } from "./store.mjs";
 import { nextSentence } from "./summary.mjs";
@@ -39,10 +41,13 @@ export function go(wanted, { sentence = Infinity, time = 0 } = {}) {
   const { run } = state;
   if (!run) return;
   const last = hiddenAfter() ?? run.frames.length - 1;
-  const frame = data.live ? last : Math.max(0, Math.min(wanted, last));
-  const now = Math.max(run.frames[frame].at, Math.min(time, run.frames[Math.min(frame + 1, last)].at));
+  // A history without a scenario begins when its cluster has formed.
+  const [first] = state.request.acts;
+  const start = !data.live && first && first.at === undefined ? run.outcomes[0].at : 0;
+  const frame = data.live ? last : Math.max(start && frameAt(run, start - 0.0005), Math.min(wanted, last));
+  const now = Math.max(run.frames[frame].at, Math.min(Math.max(time, start), run.frames[Math.min(frame + 1, last)].at));
   const told = lastIndex(run.sentences, (it) => it.frame < frame || (it.frame === frame && (it.time ?? 0) <= now));
-  update({ frame, time: now, sentence: Math.min(sentence, told) });
+  update({ frame, time: now, sentence: Math.min(sentence, told), selected: underPresentName({ run, now: run.snapshots[frame] }, state.selected) });
 }
 
 /** @param {number} time */
@@ -72,8 +77,20 @@ export const changeSpeed = (by) =>
 export function toggle() {
   if (state.playing) return pause();
   update({ playing: true });
-  const left = (state.run?.frames.at(-1)?.at ?? 0) - state.time;
-  timer = setTimeout(state.manager ? () => runOn(TICK * Math.max(SPEED, left / ACTION_MAX)) : sweep, 200);
+  const last = state.request.acts.at(-1);
+  timer = setTimeout(state.isTour || (last && !isTold(last)) ? () => playTo(Infinity) : sweep, 200);
+}
+
+/**
+ * Lets the clock run to a frame without a stop.
+ * @type {(frame: number, time?: number) => void}
+ */
+export function playTo(frame, time) {
+  const frames = state.run?.frames ?? [];
+  const end = { frame: Math.min(frame, frames.length - 1), time: time ?? frames.at(-1)?.at ?? 0 };
+  clearTimeout(timer);
+  update({ playing: true });
+  runOn(TICK * Math.max(SPEED, (end.time - state.time) / ACTION_MAX), end);
 }
 
 /** @param {number} time Plays the run from there. */
@@ -84,16 +101,17 @@ export function playFrom(time) {
 }
 
 /**
- * Lets the clock run to the end without a stop.
  * @param {number} stride virtual milliseconds for each tick, at normal speed
+ * @param {{ frame: number, time: number }} end
  */
-function runOn(stride) {
+function runOn(stride, end) {
   const { run, time, frame } = state;
   const next = run?.frames[frame + 1];
-  if (!run || !next) return pause();
-  const isIdle = next.at - time > IDLE_MIN && !run.snapshots[frame].silences.length;
-  goToTime(time + Math.max(stride * state.speed, isIdle ? (next.at - time) / 3 : 0));
-  timer = setTimeout(() => runOn(stride), TICK);
+  const isIdle = next && next.at - time > IDLE_MIN && !run.snapshots[frame].silences.length;
+  const to = time + Math.max(stride * state.speed, isIdle ? (next.at - time) / 3 : 0);
+  if (!next || to >= end.time) return pause(), go(end.frame, { time: end.time });
+  goToTime(to);
+  timer = setTimeout(() => runOn(stride, end), TICK);
 }
 
 /**

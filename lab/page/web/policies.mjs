@@ -9,6 +9,7 @@ import { UNSET, names } from "./operations.mjs";
 import { MEANINGS } from "./properties.mjs";
 import { duration } from "./text.mjs";
 import { html } from "./ui.mjs";
+import { machines } from "./wizards.mjs";
 
 /** @typedef {Sheet["tabs"]} Pages */
 
@@ -110,7 +111,8 @@ function dependency({ name, type }) {
 
 /** @type {(cluster: Cluster) => Field[]} The private properties that administrators commonly set. */
 const parameters = ({ networks }) => [
-  text("private Address", "Address", (it) => !it.includes(":") && address(it)),
+  text("private Address", "Address", (it) => machines().filter((one) => one.addresses.includes(it)).map((one) => `${it} is the address of ${one.name}`)[0] ??
+    (!it.includes(":") && address(it))),
   text("private SubnetMask", "Subnet mask", address),
   chosen("Network", "Network", plainly(names(networks)), "private"),
   text("private DnsName", "DNS name", required),

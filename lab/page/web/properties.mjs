@@ -1,11 +1,10 @@
 // The status and the properties of an object at one moment.
 
 /** @import { Run, Snapshot, View } from "./types.js" */
-import { CLUSTER_USE } from "./cables.mjs";
 import { MACHINES, WITNESSES } from "./cards.mjs";
 import * as health from "./health.mjs";
 import { statusText } from "./icons.mjs";
-import { quorateNode, resourceAt, resourceOfDisk, resourceStatus } from "./objects.mjs";
+import { networkUse, quorateNode, resourceAt, resourceOfDisk, resourceStatus } from "./objects.mjs";
 import { UNSET } from "./operations.mjs";
 import { capacity, gibibytes, listed } from "./text.mjs";
 import { html } from "./ui.mjs";
@@ -122,7 +121,7 @@ const FACTS = {
       .flatMap((it) => [
         ["Status", statusText(health.networkStatus(now, name))],
         ["Subnet", it.subnet],
-        ["Cluster use", CLUSTER_USE[it.role]],
+        ["Cluster use", networkUse(now, it)],
         ["Site", it.site],
       ]),
   router: ({ topology }, now, name) =>

@@ -3,8 +3,8 @@
 /** @import { Answer, Question, Run } from "./types.js" */
 import { useLayoutEffect, useState } from "preact/hooks";
 import * as lesson from "./lesson.mjs";
+import { asCmdlets } from "./menu.mjs";
 import { answerTo, lessonRun, openQuestion } from "./notebook.mjs";
-import { openLab } from "./runs.mjs";
 import { course, state } from "./store.mjs";
 import { listed } from "./text.mjs";
 import { OneLine, find, html, linked } from "./ui.mjs";
@@ -28,7 +28,7 @@ function SomeNodes({ question }) {
 /** @param {Props} props */
 function Task({ question }) {
   const commands = state.request.deed?.[1];
-  return html`${commands && html`<p>Your commands: <code>${commands}</code></p>
+  return html`${commands && html`<p>Your commands: <code>${asCmdlets(commands)}</code></p>
       <p><b class="bad">Not yet: </b>${state.run?.deed?.why_not.join("; ")}</p>`}
     <p>Click a node or a role in the picture, and choose ${commands ? "another" : "a"} command.</p>
     <div class="options">${commands && choice("Start again", lesson.backToLesson)}${choice("Show me", () => lesson.giveUp(question))}</div>`;
@@ -52,14 +52,14 @@ const Open = ({ question }) => html`<${Ways} question=${question} /><div class="
 function End({ run: { lab, asks } }) {
   const next = course[course.findIndex((it) => it.text === lab.text) + 1];
   return html`<div class="options"><strong>${asks.filter((it) => answerTo(it)?.right).length} of ${asks.length} right.</strong>
-    ${next && choice(`Next lesson: ${next.title ?? next.name}`, () => openLab(next.text))}
+    ${next && choice(`Next lesson: ${next.title ?? next.name}`, () => lesson.openLesson(next.text))}
     ${choice("Once more", lesson.startAgain)}</div>`;
 }
 
 /** @param {Props & { answer: Answer, run: Run }} props */
 function Answered({ question, answer: { given, right }, run }) {
   const outcome = question.kind === "deed"
-    ? html`<b>${right ? "✓ Done: " : "One way: "}</b><code>${right ? given : question.answer}</code>`
+    ? html`<b>${right ? "✓ Done: " : "One way: "}</b><code>${asCmdlets((right && given) || question.answer)}</code>`
     : right ? html`<b>✓ Right: </b>${given}` : html`<b>✕ Not so. </b>You said ${given}. It is ${question.answer}.`;
   return html`<div class=${right ? "right" : "wrong"}><p>${outcome}</p>
     <p>${linked(question.explain ?? "")}</p>

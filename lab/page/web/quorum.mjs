@@ -3,10 +3,10 @@
 /** @import { Click, Cluster, Field, Reply, Sheet, Status, Values } from "./api.js" */
 /** @import { Scene, View } from "./types.js" */
 import { useEffect, useState } from "preact/hooks";
-import { errorOf, tryOnCopy } from "./administered.mjs";
 import { select } from "./fields.mjs";
 import { glyph, statusText } from "./icons.mjs";
 import { call, quoted as q, together } from "./operations.mjs";
+import { errorOf, errorText, replyTo } from "./queries.mjs";
 import { AVAILABLE_STORAGE } from "./recording.mjs";
 import { data } from "./store.mjs";
 import { capacity, grouped, listed } from "./text.mjs";
@@ -52,22 +52,23 @@ const problem = ({ kind, disk, share, cloud }) => (kind === "disk" && !disk && "
  * them before that.
  * @param {{ status: Status }} props
  */
-function Margin({ status: { votes, voters, witness, nodes } }) {
+function Margin({ status: { votes, voters, losses, witness, nodes } }) {
   if (!votes || !voters) return html`<p>The cluster would have no quorum.</p>`;
   const all = [...nodes.map(({ name, quorate }) => ({ name, isUp: quorate, hasVote: voters.nodes.includes(name) })),
     ...(witness ? [{ name: "witness", isUp: witness.state === "Online", hasVote: voters.witness }] : [])];
   const alike = grouped(all, (it) => (nodes.length > NODES_MAX && it.name !== "witness" ? `${it.isUp} ${it.hasVote}` : it.name))
     .map((same) => ({ ...same[0], count: same.length, name: listed(same.map((it) => it.name)) }));
-  const next = alike.filter((it) => it.isUp).map((it) => ({ ...it, left: votes.have - Number(it.hasVote) }));
-  const fatal = next.filter((it) => it.left < votes.needed);
+  const next = grouped(losses, (it) => (nodes.length > NODES_MAX && it.node ? `${it.have} ${it.is_survived}` : `of ${it.node}`))
+    .map((same) => ({ ...same[0], count: same.length, name: listed(same.map((it) => it.node ?? "witness")) }));
+  const fatal = next.filter((it) => !it.is_survived);
   return html`<h3>${votes.have} of ${votes.total} vote${votes.total > 1 && "s"}, ${votes.needed} needed</h3>
     <ul class="coins">${alike.map(({ name, count, isUp, hasVote }) => html`<li class="coin ${hasVote ? isUp ? "here" : "away" : "none"}">
       <b>${hasVote ? count : 0}</b> ${name}${!isUp && ", down"}</li>`)}</ul>
     <b>${statusText(fatal.length ? { health: "bad", word: `It stops if ${fatal.map((it) => it.name).join(" or ")} fails.` }
       : { health: "good", word: "It survives the loss of any one vote." })}</b>
     <table><thead><tr><th scope="col">If this fails next</th><th scope="col">The cluster</th></tr></thead>
-      <tbody>${next.map(({ name, count, left }) => html`<tr><th scope="row">${count > 1 && "One of "}${name}</th><td>${statusText(left < votes.needed
-        ? { health: "bad", word: `Stops, ${left} of ${votes.total}` } : { health: "good", word: `Runs, ${left} of ${votes.total}` })}</td></tr>`)}</tbody></table>`;
+      <tbody>${next.map(({ name, count, have, is_survived: isSurvived }) => html`<tr><th scope="row">${count > 1 && "One of "}${name}</th><td>${
+        statusText({ health: isSurvived ? "good" : "bad", word: `${isSurvived ? "Runs" : "Stops"}, ${have} of ${votes.total}` })}</td></tr>`)}</tbody></table>`;
 }
 
 /** @param {{ click?: Click, isValid: boolean }} props `click` is absent for the present witness */
@@ -77,15 +78,16 @@ function Outcome({ click, isValid }) {
   useEffect(() => {
     let isWanted = canTry;
     const ask = async () => {
-      const reply = await tryOnCopy(click, { do: "show" });
+      const reply = await replyTo({ do: "show" }, { trial: click });
       if (isWanted) setFound({ text: click?.text, reply });
     };
     const timer = canTry ? setTimeout(ask, found ? TYPING_PAUSE : 0) : 0;
     return () => ((isWanted = false), clearTimeout(timer));
   }, [click?.text, canTry]);
   const reply = canTry && found?.text === click?.text ? found?.reply : undefined;
+  const error = reply && errorOf(reply);
   return html`<div class="outcome" role="status"><small>${click ? "With this choice" : "Now"}</small>
-    ${reply?.status ? html`<${Margin} status=${reply.status} />` : reply ? html`<p class="bad">${errorOf(reply)}</p>`
+    ${reply?.status ? html`<${Margin} status=${reply.status} />` : error ? html`<p class="bad">${errorText(error)}</p>`
       : html`<p class="soft">${canTry ? "Trying it on a copy of the cluster …" : isValid ? "A running lab counts its votes after OK." : ""}</p>`}</div>`;
 }
 

@@ -9,7 +9,7 @@ export const AVAILABLE_STORAGE = "Available Storage";
 /** @type {Snapshot} */
 const EMPTY = {
   nodes: {}, groups: {}, disks: {}, dead: {}, properties: {}, wounds: {}, silences: [], faults: [],
-  cluster: { members: [], networks: {} }, served: {}, formerOwners: {},
+  cluster: { members: [], networks: {} }, formerOwners: {},
 };
 /** What is said of several nodes within so many milliseconds is one sentence. */
 const SAME_TIME = 1500;
@@ -19,10 +19,14 @@ const PASSING = 500;
 const STOPPED = { Offline: "offline", "Partial Online": "only partly online" };
 
 /**
- * @param {Recording} recording
+ * @param {Recording} whole
  * @returns {Run}
  */
-export function replay(recording) {
+export function replay(whole) {
+  // The report and the summary of a ticket would give its cause away.
+  const { report, ticket } = whole;
+  const recording = !ticket || !report ? whole
+    : { ...whole, report: undefined, summary: undefined, hides_causes: true, now: report.elapsed, generation: report.generation, backend: report.backend };
   // It lasts to the end of its run, though nothing has happened since its last frame.
   const end = recording.report?.elapsed ?? recording.now ?? 0;
   const isOver = recording.cut_short || end <= (recording.frames.at(-1)?.at ?? -1);
@@ -30,9 +34,8 @@ export function replay(recording) {
   const snapshots = snapshotsOf(frames, recording.hides_causes);
   const ever = new Set(frames.flatMap((it) => it.cluster?.members ?? []));
   const members = recording.topology.machines.filter((it) => it.member || ever.has(it.name)).map((it) => it.name);
-  const topology = { ...recording.topology, groups: everyRole(recording) };
-  // A summary tells which roles stay down, and links count its sentences.
-  const story = [...(recording.summary ? [] : endsOfService(frames, snapshots, topology.groups)), ...sentencesOf(recording, members)];
+  const topology = { ...recording.topology, groups: recording.topology.groups.map(withKind) };
+  const story = [...endsOfService(frames, snapshots, topology.groups, Boolean(recording.summary)), ...sentencesOf(recording, members)];
   const sentences = withSummary(story.sort((a, b) => a.frame - b.frame), recording);
   return { ...recording, topology, frames, snapshots, members, sentences };
 }
@@ -41,7 +44,7 @@ export function replay(recording) {
 const knownSnapshots = new WeakMap();
 
 /** @type {(frames: Frame[], hidesCauses?: boolean) => Snapshot[]} The state after each frame. */
-export function snapshotsOf(frames, hidesCauses) {
+function snapshotsOf(frames, hidesCauses) {
   /** @type {Snapshot} */
   let now = { ...EMPTY, hidesCauses };
   return frames.map((frame) => {
@@ -51,21 +54,10 @@ export function snapshotsOf(frames, hidesCauses) {
   });
 }
 
-/**
- * The roles that are there at the end of a run, and those that were removed before.
- * @type {(recording: Recording) => Role[]}
- */
-function everyRole({ topology, frames }) {
-  const all = new Map(topology.groups.map((it) => [it.name, it]));
-  for (const [name, role] of frames.flatMap((it) => Object.entries(it.groups ?? {}))) {
-    if (!role || all.has(name)) continue;
-    const resources = Object.keys(role.resources).map((name) => ({ name, type: "resource" }));
-    all.set(name, { name, core: false, priority: 2000, memory: 0, resources });
-  }
-  // As in Windows, the groups that only hold disks are not among the roles.
-  const isStorage = (/** @type {Role} */ { name, resources }) =>
-    name === AVAILABLE_STORAGE || (resources.length > 0 && resources.every((it) => it.volume));
-  return [...all.values()].map((it) => (isStorage(it) ? { ...it, core: true, isStorage: true } : it));
+/** @type {(role: Role) => Role} As in Windows, the groups that only hold disks are not among the roles. */
+function withKind(role) {
+  const { name, resources } = role;
+  return name === AVAILABLE_STORAGE || (resources.length > 0 && resources.every((it) => it.volume)) ? { ...role, core: true, isStorage: true } : role;
 }
 
 /**
@@ -87,7 +79,6 @@ function after(before, frame) {
     groups: merged(before.groups, frame.groups),
     disks: merged(before.disks, frame.disks),
     dead: merged(before.dead, frame.dead),
-    served: merged(before.served, frame.served),
     properties: merged(before.properties, frame.properties),
     wounds: frame.wounds ?? before.wounds,
     cluster: frame.cluster ?? before.cluster,
@@ -129,10 +120,10 @@ function sentencesOf({ frames, asks }, members) {
 
 /**
  * Sentences for roles that were stopped or removed. The logs have none, so the sentence that such a
- * role is online would stay on the screen.
- * @type {(frames: Frame[], snapshots: Snapshot[], roles: Role[]) => Sentence[]}
+ * role is online would stay on the screen. A summary tells which roles stay down.
+ * @type {(frames: Frame[], snapshots: Snapshot[], roles: Role[], hasSummary: boolean) => Sentence[]}
  */
-function endsOfService(frames, snapshots, roles) {
+function endsOfService(frames, snapshots, roles, hasSummary) {
   const core = new Set(roles.filter((it) => it.core).map((it) => it.name));
   /** @type {Sentence[]} */
   const sentences = [];
@@ -143,8 +134,8 @@ function endsOfService(frames, snapshots, roles) {
       const last = sentences.findLastIndex((it) => it.form === name);
       if (last >= 0 && at - sentences[last].event.at < PASSING) sentences.splice(last, 1);
       const renamed = Object.keys(groups).find((it) => !before[it]);
-      const state = role ? hasLiveOwner(snapshots[frame], name) && STOPPED[role.state ?? ""] : renamed ? `now called ${renamed}` : "removed";
-      if (state) sentences.push({ event: { at, topic: "group", say: `${name} is ${state}.` }, form: name, also: [], frame });
+      const state = role ? !hasSummary && hasLiveOwner(snapshots[frame], name) && STOPPED[role.state ?? ""] : renamed ? `now called ${renamed}` : "removed";
+      if (state) sentences.push({ event: { at, topic: "group", say: `${name} is ${state}.` }, form: name, also: [], frame, matters: true });
     }
   });
   return sentences;
@@ -170,6 +161,13 @@ export function lastIndex(list, holds) {
 export const frameAt = (run, time) => Math.max(0, lastIndex(run.frames, (it) => it.at <= time));
 
 /**
+ * The time for what clients experience in a frame. A step that begins at the same instant, in the
+ * next frame, has not reached them yet; their times have whole microseconds.
+ * @type {(run: Run, frame: number, time: number) => number}
+ */
+export const clientTime = (run, frame, time) => Math.min(time + 0.001, (run.frames[frame + 1]?.at ?? Infinity) - 0.001);
+
+/**
  * The first time after `from` at which two runs tell different things.
  * @type {(one: Run, other: Run, from: number) => number | undefined}
  */
@@ -187,7 +185,7 @@ const knownHistories = new WeakMap();
  * For each node or each role, the periods in which a value stays the same. It is worked out again
  * only for what a frame changes, and for all roles when a node or a network changes.
  * @param {Run} run
- * @param {"nodes" | "groups" | "served"} kind
+ * @param {"nodes" | "groups"} kind
  * @param {(now: Snapshot, name: string, run: Run) => string} pick
  */
 export function histories(run, kind, pick) {

@@ -69,20 +69,33 @@ export function textWidth(text, size, bold) {
 /**
  * @typedef {object} Style
  * @property {number} [size]
- * @property {number} [room] a longer text is set smaller, and then cut short
+ * @property {number} [room] a longer text is set smaller, down to `SIZE_MIN`, and then cut short
  * @property {boolean} [bold]
  * @property {string} [fill]
  * @property {"middle" | "end"} [anchor]
  * @property {string} [kind] its class
+ * @property {string} [more] softer words after it, if they fit
  */
 
+const SIZE_MIN = 11;
+
+/** @type {(text: string, room: number, size: number) => string[]} A text in at most two lines. */
+export function wrapped(text, room, size) {
+  const words = text.split(" ");
+  const count = words.findLastIndex((_, at) => textWidth(words.slice(0, at + 1).join(" "), size) <= room) + 1;
+  return [words.slice(0, count || 1), words.slice(count || 1)].map((it) => it.join(" ")).filter(Boolean);
+}
+
 /**
- * A line of text with its middle at `y`.
- * @type {(text: string, x: number, y: number, style?: Style) => View}
+ * A line of text with its middle at `y`. Of several wordings it takes the first that fits.
+ * @type {(wordings: string | string[], x: number, y: number, style?: Style) => View}
  */
-export function label(text, x, y, style = {}) {
-  const { size = 13, room = Infinity, bold, fill = "var(--text)", anchor, kind } = style;
-  const fitted = Math.max(size * 0.8, Math.min(size, room / textWidth(text, 1, bold)));
+export function label(wordings, x, y, style = {}) {
+  const { size = 13, room = Infinity, bold, fill = "var(--text)", anchor, kind, more } = style;
+  const all = [wordings].flat();
+  const text = all.find((it) => textWidth(it, SIZE_MIN, bold) <= room + 0.5) ?? all[all.length - 1];
+  if (!text) return undefined;
+  const fitted = Math.max(SIZE_MIN, Math.min(size, room / textWidth(text, 1, bold)));
   let shown = text;
   if (textWidth(text, fitted, bold) > room + 0.5) {
     const characters = [...text].slice(0, Math.ceil(room / 2));
@@ -93,7 +106,8 @@ export function label(text, x, y, style = {}) {
   }
   return html`<text class=${kind} x=${round(x)} y=${round(y + fitted * 0.35)} fill=${fill}
     font-size=${round(fitted)} font-weight=${bold ? 600 : undefined} text-anchor=${anchor}
-    >${shown}${shown !== text && html`<title>${text}</title>`}</text>`;
+    >${shown}${more && textWidth(text, fitted, bold) + textWidth(more, fitted) <= room &&
+      html`<tspan font-weight="400" fill="var(--soft)">${more}</tspan>`}${shown !== text && html`<title>${text}</title>`}</text>`;
 }
 
 /** @type {(box: Box, attributes: Record<string, unknown>) => View} */

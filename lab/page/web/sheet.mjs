@@ -3,10 +3,11 @@
 /** @import { Field, Part, Sheet, Values } from "./api.js" */
 /** @import { View } from "./types.js" */
 import { useLayoutEffect, useState } from "preact/hooks";
-import { errorOf, execute, showOutput } from "./administered.mjs";
 import { closeDialog } from "./dialogs.mjs";
 import { glyph } from "./icons.mjs";
+import { carryOut, showResult } from "./outcomes.mjs";
 import { Shell, Tabs } from "./parts.mjs";
+import { errorText } from "./queries.mjs";
 import { state, update } from "./store.mjs";
 import { find, html, submitted } from "./ui.mjs";
 
@@ -57,15 +58,17 @@ function SheetForm({ sheet }) {
   const problem = problemOf(sheet, (hasNext ? [tabs[tab]] : tabs).flatMap((it) => it.parts), values);
   const click = make?.(Object.fromEntries(Object.entries(values).map(([key, it]) => [key, it === present[key] ? it : it.trim()])));
   const hasWork = Boolean(click?.requests.length);
+  const isValid = !problemOf(sheet, tabs.flatMap((it) => it.parts), values);
   const canGoOn = !problem && (hasNext || hasWork) && !state.busy;
   const confirm = submitted(async () => {
     if (!canGoOn || !click) return;
     if (hasNext) return setTab(tab + 1);
-    const reply = await execute(click, { isWhole: true });
+    const hasFields = tabs.some((it) => it.parts.some((part) => isField(part))) || Boolean(isEdit);
+    const result = await carryOut(click, hasFields);
     // What was typed stays, so that it can be corrected.
-    if (reply?.refusal) return setError(errorOf(reply) ?? "");
+    if (hasFields && result?.error && !result.error.uncertain) return setError(errorText(result.error));
     if (state.dialog?.title === sheet.title) closeDialog();
-    if (reply) showOutput(click, reply);
+    showResult(click, result);
   });
   const tabLabel = (/** @type {Sheet["tabs"][0]} */ { label, parts }, /** @type {number} */ at) => {
     const count = parts.filter(isField).filter((it) => isChanged(sheet, it, values)).length;
@@ -75,7 +78,7 @@ function SheetForm({ sheet }) {
     ${tabs.length > 1 && html`<${Tabs} label="Pages" tabs=${tabs.map(tabLabel)} shown=${tab} onChoose=${setTab} />`}
     <div class="form" key=${tab} tabindex="0" role=${tabs.length > 1 ? "tabpanel" : "group"} aria-label=${tabs[tab].label}>
       ${partViews(sheet, tabs[tab].parts, values, set)}</div>
-    <${Shell} title=${hasWork ? "OK will run" : "As a cmdlet"} text=${hasWork ? click?.text : sheet.cmdlet} />
+    <${Shell} title=${hasWork ? "OK will run" : "As a cmdlet"} text=${!hasWork ? sheet.cmdlet : isValid ? click?.text : "# The cmdlet appears once every field is valid."} />
     <footer class="row"><p role="status" class=${error || problem ? "bad" : "soft"}>
         ${error || problem || (isEdit && !hasWork ? "Nothing has changed yet." : foot?.(values))}</p>
       ${isWizard && html`<button type="button" disabled=${!tab} onClick=${() => setTab(tab - 1)}>Back</button>`}

@@ -20,12 +20,14 @@ export function stored(key) {
 const unsaved = new Set();
 
 /**
- * Stores a value. The page shows for as long as the last value of any key could not be stored.
+ * Stores a value, or removes a key. The page shows for as long as the last value of any key could
+ * not be stored.
  * @type {(key: string, value: unknown) => void}
  */
 export function store(key, value) {
   try {
-    localStorage.setItem(PREFIX + key, JSON.stringify(value));
+    if (value !== undefined) localStorage.setItem(PREFIX + key, JSON.stringify(value));
+    else for (const it of [localStorage, sessionStorage]) it.removeItem(PREFIX + key);
     unsaved.delete(key);
   } catch {
     unsaved.add(key);
@@ -33,20 +35,13 @@ export function store(key, value) {
   if (state.isSaved !== !unsaved.size) update({ isSaved: !unsaved.size });
 }
 
-/**
- * Calls `read` with the entries of a stored map, now and whenever another tab has changed them.
- * Otherwise the next change here would overwrite those of that tab.
- * @type {(key: string, read: (entries: [string, any][]) => void) => void}
- */
-export function followStored(key, read) {
-  const load = () => {
-    const entries = stored(key);
-    read(Array.isArray(entries) ? entries.filter((it) => Array.isArray(it) && it[1] && typeof it[1] === "object") : []);
-  };
-  load();
-  addEventListener("storage", (event) => {
-    if (event.key !== PREFIX + key && event.key !== null) return;
-    load();
-    update();
-  });
+/** @param {string} key */
+export const isUnsaved = (key) => unsaved.has(key);
+
+export function storedKeys() {
+  try {
+    return Object.keys(localStorage).filter((it) => it.startsWith(PREFIX)).map((it) => it.slice(PREFIX.length));
+  } catch {
+    return [];
+  }
 }

@@ -1,6 +1,7 @@
 // The state of the page. Views read it; whatever changes it calls `update`.
 
 /** @import { PageData, Scene, State, Version } from "./types.js" */
+import { clientTime } from "./recording.mjs";
 
 /** @type {PageData} */
 export const data = JSON.parse(document.getElementById("data")?.textContent ?? "");
@@ -10,7 +11,8 @@ export const course = data.labs.toSorted((a, b) => (parseInt(a.title ?? "") || 0
 
 /** @type {State} */
 export const state = {
-  request: { lab: "", acts: [], until: 0 },
+  request: { lab: "", acts: [] },
+  work: { id: "" },
   frame: 0,
   time: 0,
   sentence: 0,
@@ -21,7 +23,6 @@ export const state = {
   busy: 0,
   note: "",
   projector: false,
-  ended: false,
   list: "roles",
   hidesPicture: false,
   isSaved: true,
@@ -53,10 +54,12 @@ export function update(changes = {}) {
 /** @returns {Scene | undefined} The run at the moment shown. */
 export const currentScene = () => state.run && { run: state.run, now: state.run.snapshots[state.frame] };
 
+export const currentClientTime = () => (state.run ? clientTime(state.run, state.frame, state.time) : 0);
+
 /** @returns {Version} */
 export function currentVersion() {
-  const { run, previous, request, frame, time, sentence, teach, draft } = state;
-  return { run, previous, request, frame, time, sentence, teach, draft };
+  const { run, previous, request, work, frame, time, sentence, teach, isTour, draft, audit } = state;
+  return { run, previous, request, work, frame, time, sentence, teach, isTour, draft, audit };
 }
 
 /**

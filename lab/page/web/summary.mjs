@@ -27,7 +27,9 @@ export function withSummary(story, { frames, summary }) {
       time: line.at > frames[line.frame].at + 0.001 ? line.at : undefined,
     });
   }
-  return [...details.values(), ...lines].sort((a, b) => a.frame - b.frame);
+  // That a role is removed or renamed is the last word of its frame.
+  const [rest, last] = [undefined, true].map((matters) => [...details.values()].filter((it) => it.matters === matters));
+  return [...rest, ...lines, ...last].sort((a, b) => a.frame - b.frame);
 }
 
 /**

@@ -1,11 +1,12 @@
 // The picture and the lanes as an SVG file. `looksalive run --svg` runs this module without a
 // browser, so neither it nor what it imports may use the document.
 
-/** @import { Recording, Run, View } from "./types.js" */
+/** @import { Recording, Role, Run, View } from "./types.js" */
+import { leadingRole } from "./clients.mjs";
 import { caseLanes, lanes } from "./lanes.mjs";
 import { layOut } from "./layout.mjs";
 import { picture } from "./picture.mjs";
-import { firstFailure, frameAt, replay } from "./recording.mjs";
+import { clientTime, firstFailure, frameAt, replay } from "./recording.mjs";
 import { FONT, label } from "./shapes.mjs";
 import { seconds } from "./text.mjs";
 import { html } from "./ui.mjs";
@@ -50,13 +51,15 @@ const lightColours = (style) =>
   );
 
 /**
- * @typedef {{ frame: number, time: number, hidden?: number }} Moment
+ * @typedef {{ frame: number, time: number, hidden?: number, role?: Role }} Moment
  * @type {(run: Run, moment: Moment, parts: string[], style: string) => string}
  */
-export function svgFile(run, { frame, time, hidden }, parts, style) {
-  const layout = parts.includes("picture") ? layOut(run, WIDTH) : undefined;
+export function svgFile(run, { frame, time, hidden, role }, parts, style) {
+  const now = run.snapshots[frame];
+  const scene = { run, now, role: role ?? leadingRole({ run, now }) };
+  const layout = parts.includes("picture") ? layOut(scene, WIDTH) : undefined;
   const width = Math.ceil(layout?.width ?? WIDTH);
-  const history = parts.includes("lanes") ? lanes(run, width, { hidden }) : undefined;
+  const history = parts.includes("lanes") ? lanes(run, width, { hidden, role: scene.role }) : undefined;
   const title = run.lab.title ?? run.lab.name;
   const about = [
     `Windows Server ${run.report?.generation ?? run.generation}`,
@@ -77,7 +80,7 @@ export function svgFile(run, { frame, time, hidden }, parts, style) {
       ${label(title, 0, 9, { size: 18, bold: true, room: width })}
       ${label(about.filter(Boolean).join(" · "), 0, 30, { size: 12, fill: "var(--soft)" })}
       ${layout && html`<g id="picture" transform="translate(0 48)">
-        ${picture({ run, now: run.snapshots[frame] }, layout)}</g>`}
+        ${picture(scene, layout, clientTime(run, frame, time))}</g>`}
       ${history && html`<g id="lanes" transform="translate(0 ${top})">
         ${history.drawing}${history.cursor(time)}</g>`}
     </g></svg>`;

@@ -18,14 +18,18 @@ export function duration(millis) {
 }
 
 /**
- * A time on an axis that ends at `end`: in seconds, or as h:mm:ss if that is after an hour.
- * @type {(millis: number, end: number) => string}
+ * A moment or a wait as m:ss, or as h:mm:ss from an hour on.
+ * @param {number} millis
  */
-export function clock(millis, end) {
-  if (end <= 3_600_000) return seconds(millis, Math.round(millis) % 1000 ? 1 : 0);
+export function clock(millis) {
+  // Sums of times lie a little below their whole second.
+  const all = Math.floor(millis / 1000 + 1e-6);
   const two = (/** @type {number} */ count) => `${Math.floor(count) % 60}`.padStart(2, "0");
-  return `${Math.floor(millis / 3_600_000)}:${two(millis / 60_000)}:${two(millis / 1000)}`;
+  return all < 3600 ? `${Math.floor(all / 60)}:${two(all)}` : `${Math.floor(all / 3600)}:${two(all / 60)}:${two(all)}`;
 }
+
+/** @type {(count: number, noun: string) => string} */
+export const plural = (count, noun) => `${count} ${noun}${count === 1 ? "" : "s"}`;
 
 /** @param {number} bytes */
 export const gibibytes = (bytes) => Number((bytes / 2 ** 30).toFixed(1));

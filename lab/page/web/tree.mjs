@@ -47,7 +47,7 @@ export function Tree({ scene, shown, hasStory, hasReport }) {
     ${entry("cluster", "cluster", html`<b>${cluster.name}</b>`, { onContextMenu: (/** @type {Event} */ event) => openMenu(event, cluster) })}
     <div>${["roles", "nodes", "disks", "networks"].map((it) => entry(it, LISTS[it].icon, html`${LISTS[it].title} ${badge(scene, it)}`))}
       ${canAct && [entry("events", "flag", "Cluster events"), entry("log", "log", "Cluster log")]}</div>
-    ${!state.manager?.ticket && entry("timeline", "clock", "Timeline")}
+    ${!scene.run.ticket && entry("timeline", "clock", "Timeline")}
     ${hasReport && entry("report", "check", "Report")}
     ${canAct && html`<small class="bottom">Cluster actions</small>
       ${[VALIDATE, QUORUM, ADD_NODE, propertiesEntry({ kind: "cluster" }, "Cluster properties")].map((it) => entryButton(it))}`}

@@ -1,6 +1,6 @@
 // The JSON that lab/page/src writes, and what the page derives from it. Times are milliseconds.
 
-import type { Click, Entry, Manager, Reply } from "./api.js";
+import type { Click, Entry, Refusal, Reply, Ticket } from "./api.js";
 export type View = import("preact").ComponentChildren;
 export type ByName<T> = Record<string, T>;
 
@@ -44,6 +44,8 @@ export interface Router { name: string; joins: string[]; delay: number }
 export interface Witness { kind: string; name: string; machine?: string; networks?: string[] }
 export interface Resource { name: string; type: string; disk?: string; volume?: string }
 export interface Role {
+  /** It stays when the role is renamed. */
+  id: number;
   name: string;
   /** It is the cluster's own: its core group, or one that only holds disks. */
   core: boolean;
@@ -82,6 +84,7 @@ export interface RoleState {
   owner?: string;
   owners?: string[];
   split_brain?: boolean;
+  failed_on?: string[];
   resources: ByName<string>;
   replicas?: ByName<string>;
   guest?: string;
@@ -110,12 +113,12 @@ export interface Snapshot {
   groups: ByName<RoleState | null>;
   disks: ByName<string | null>;
   dead: ByName<boolean>;
-  /** For each role: the node that serves its clients, or why none does. */
-  served: ByName<{ by?: string; outage?: string }>;
   /** By `cluster`, `node NAME`, `network NAME`, `group NAME` and `resource GROUP/NAME`. */
   properties: ByName<ByName<string>>;
   wounds: {
     islands?: string[][];
+    /** The machines on each side of a partition between nodes. */
+    sides?: string[][];
     networks?: ByName<NetworkFault>;
     /** By the place of each router that is cut: its networks that still reach each other. */
     routers?: Record<number, string[][]>;
@@ -154,8 +157,6 @@ export interface LogEvent {
 export interface Frame extends Partial<Snapshot> {
   at: number;
   events?: LogEvent[];
-  /** Links of version 2 do not count such a frame. */
-  only_served?: boolean;
   /** The page has added it for the end of the run. */
   isEnd?: boolean;
 }
@@ -171,7 +172,7 @@ export interface Sentence {
   form: string;
   also: string[];
   frame: number;
-  /** Its place among the sentences of events, by which links of version 2 refer to it. */
+  /** Its place among the sentences of events. Lines that only the summary has have none. */
   number?: number;
   /** It is a line of the summary, at which Next stops. */
   matters?: boolean;
@@ -288,12 +289,29 @@ export interface Report {
   exempted_overlaps: { invariant: string; what: string; reason: string; at: number; took: number }[];
 }
 
-/** A run; of a running lab it has `now`, `backend` and `generation` in place of a report. */
+/** A state of a client, which lasts until the next. `saved` are its writes before it and by its `last` answer. */
+export type ClientPeriod = { from: number } & (
+  | { is: "starting"; why?: string }
+  | { is: "served"; by?: string; saved: [number, number]; last: number; lost: number }
+  | { is: "waiting"; since: number; why?: string }
+  | { is: "gone" });
+/** A workload of the lab file, or without a `name` a client that was added to show a role. */
+export interface Client { name: string | null; role: number | null; machine: string | null; writes: boolean; periods: ClientPeriod[] }
+/** What has come of an action, which began `at` a time. */
+export interface Outcome { at: number; error?: Refusal; is_open?: boolean }
+
+/** A run; of a running lab or a ticket it has `now`, `backend` and `generation` in place of a report. */
 export interface Recording {
   lab: Card;
   seed?: string;
   topology: Topology;
   frames: Frame[];
+  /** So many frames at the start are left out, because the page has them. */
+  known?: number;
+  clients: Client[];
+  /** One for each action. */
+  outcomes: Outcome[];
+  ticket?: Ticket;
   summary?: Highlight[];
   polls?: ByName<{ looks_alive: number[]; is_alive: number[] }>;
   asks: Question[];
@@ -318,9 +336,12 @@ export interface Run extends Recording {
   /** The nodes that are members at any time. */
   members: string[];
   sentences: Sentence[];
+  /** It came with the page, perhaps from another backend. */
+  isRecorded?: boolean;
 }
 
-export interface Scene { run: Run; now: Snapshot }
+/** A moment of a run, the role whose clients are shown, and the node whose copy of a role is meant. */
+export interface Scene { run: Run; now: Snapshot; role?: Role; node?: string }
 export type Health = "good" | "pending" | "paused" | "warning" | "bad" | "offline";
 export interface Status { health: Health; word: string }
 /** A time in which a value stays the same, and its first frame. */
@@ -359,16 +380,22 @@ export interface CardStyle {
   hasNote: boolean;
   hasMemory: boolean;
   replicas: number;
-  /** The heights of a role, of what stands above the roles, of all roles, and of the whole box. */
+  padding: number;
+  /** The grid of roles. */
+  rows: number;
+  columns: number;
+  /** The heights of a role, of what stands above the roles, and of the whole box. */
   chip: number;
   head: number;
-  body: number;
   height: number;
 }
 export interface Layout {
   width: number;
   height: number;
-  summaryLines: number;
+  summary?: Box;
+  alarm?: Box;
+  clients?: Box;
+  islands: { machines: string[]; box: Box }[];
   style: CardStyle;
   sites: { name: string; box: Box }[];
   routers: Bar[];
@@ -383,18 +410,16 @@ export interface Layout {
   uplinks: Cable[];
   paths: Cable[];
   /** The line with the roles that are lost. */
-  lost: Box;
+  lost?: Box;
 }
 
-/** A fault, a step, or a question's "what if", at a time. */
-export interface Act { at: number; fault?: string; step?: string; offer?: [number, number]; label?: string; shell?: string }
-/** An action of the reader: its sentence, its cmdlets, and its line in a lab file. */
-export interface Done { at: number; label: string; text?: string; line?: string; error?: string }
+/** An action, as `page::act::Act`, with its sentence and its cmdlets. */
+export interface Act extends Partial<Click> { at?: number; fault?: string; step?: string; offer?: [number, number] }
+export interface Done extends Outcome { label: string; text?: string }
 export interface RunRequest {
   lab: string;
   seed?: string;
   acts: Act[];
-  until: number;
   /** The line of a task, and the commands that are tried on it. */
   deed?: [number, string];
 }
@@ -409,20 +434,33 @@ export interface Place extends Partial<RunRequest> {
   trace?: string;
   teach?: boolean;
   build?: boolean;
-  /** The clicks of an administrator, from the time `until` on. */
-  history?: Click[];
 }
 
 export interface Answer { line: number; question: string; given: string | null; right: boolean }
-/** A lesson's answers, or the work on a ticket. `solution` is the first history that solved it. */
-export interface Progress {
+/** Something that the reader has made. A `lab` was acted on, and a `draft` was changed in the builder. */
+export interface Item {
+  id: string;
+  kind: "lesson" | "ticket" | "cluster" | "lab" | "draft";
+  /** Of the lab, or of the own cluster. */
+  name: string;
+  title?: string;
+  /** The lab file that was run, unless it is a lesson or ticket of the page. */
+  lab?: string;
+  /** The text in the editor, valid or not. */
+  text?: string;
   seed?: string;
+  acts: Act[];
   answers: Answer[];
-  history?: Click[];
-  solution?: Click[];
+  deed?: [number, string];
+  /** The first actions that solved a ticket, and the help that was shown before. */
+  solution?: Act[];
   hints?: number;
   revealed?: boolean;
+  /** In milliseconds since 1970; 0 if it is not known. */
+  changed: number;
 }
+/** Under which item the open lab is kept. It is a draft once it differs from the `original` text. */
+export interface Work { id: string; original?: string; cluster?: string }
 
 /** An object: `cluster`, `node`, `group`, `resource`, `disk`, `network`, `machine`, `router` or `witness`. */
 export interface Selection { kind: string; name: string }
@@ -464,13 +502,14 @@ export interface Audit {
   others: string;
   closing: string[];
   text: string;
-  report: { cluster: string; verdict: string; findings: Finding[] };
+  report: { cluster: string; verdict: string; findings: Finding[]; broken?: { text: string }[] };
 }
 
 export interface Incident {
   summary: string;
   details: string[];
   checks: string[];
+  assumptions: string[];
   replays: { fault: string; lab: string; remedies: { text: string }[] }[];
 }
 export interface Explained {
@@ -480,6 +519,7 @@ export interface Explained {
   };
   overview: { heading: string; down: string[]; caveat: string | null; steps: string[] } | null;
   headings: [string, string[]][];
+  isSample?: boolean;
   text: string;
 }
 
@@ -489,8 +529,9 @@ export interface Answers {
   edit: Draft;
   audit: Audit;
   why: Explained;
-  live: Omit<Recording, "asks"> & Reply;
-  manage: { outcomes: Reply[]; times: number[]; trial?: Reply; responses: Reply[]; recording?: Omit<Recording, "asks"> };
+  open_files: { lab: string } | { audit: Audit } | { explained: Explained };
+  live: Omit<Recording, "asks" | "outcomes"> & Reply;
+  manage: { trial?: Outcome; responses: Reply[]; recording?: Recording };
 }
 /** It is `uncertain` if the request may have arrived. */
 export type Failure = { error: string; uncertain?: boolean };
@@ -503,6 +544,7 @@ export interface Version {
   /** The run before the last action, whose future is still drawn. */
   previous?: Run;
   request: RunRequest;
+  work: Work;
   frame: number;
   /** Not before that of the frame, and before that of the next one. */
   time: number;
@@ -510,6 +552,8 @@ export interface Version {
   teach: boolean;
   /** The lab file in the editor, while the builder is open. */
   draft?: Draft;
+  audit?: Audit;
+  isTour?: boolean;
 }
 
 export interface State extends Version {
@@ -521,13 +565,12 @@ export interface State extends Version {
   busy: number;
   note: string;
   projector: boolean;
-  /** The running lab is gone. */
-  ended: boolean;
-  audit?: Audit;
+  /** Why the running lab cannot be reached. */
+  lostContact?: string;
+  /** What the replay of an incident assumes about the cluster. */
+  assumed?: string[];
   /** What is shown in place of the run. */
   view?: "start" | "audit" | "why";
-  /** Present while the lab follows an administrator, not its scenario. */
-  manager?: Manager;
   /** The entry of the tree that is shown. */
   list: string;
   selected?: Selection;
@@ -535,7 +578,7 @@ export interface State extends Version {
   menu?: Menu;
   /** The browser stores what the page gives it. */
   isSaved: boolean;
-  /** There is progress or a cluster from this visit. */
+  /** An item was changed in this visit. */
   hasWorked: boolean;
   explained?: Explained;
   dialog?: { title: string; icon?: string; about?: View; content: View };

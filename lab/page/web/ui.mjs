@@ -63,8 +63,8 @@ export const valueOf = (event) => /** @type {HTMLInputElement} */ (event.current
  * @param {{ label: string, button: string, onDone: (text: string) => void }} props
  */
 export const OneLine = ({ label, button, onDone }) => html`
-  <form class="options" onSubmit=${submitted((it) => onDone(it.text))}>
-    <input name="text" required aria-label=${label} placeholder=${label} />
+  <form class="options" onSubmit=${submitted((it) => onDone(it.text.trim()))}>
+    <input name="text" required pattern=".*\\S.*" aria-label=${label} placeholder=${label} />
     <button class="main">${button}</button>
   </form>`;
 

@@ -2,16 +2,17 @@
 
 /** @import { Count, Run, Snapshot } from "./types.js" */
 import { canAct } from "./backend.mjs";
+import { islandsOf } from "./clients.mjs";
 import { QUORUM } from "./commands.mjs";
 import { entryButton } from "./list.mjs";
 import { goneFrom, partitionOf, witnessHolder } from "./recording.mjs";
-import { grouped, listed, seconds } from "./text.mjs";
+import { clock, grouped, listed } from "./text.mjs";
 import { html } from "./ui.mjs";
 
 /** More voters than this are shown by their kind, not one by one. */
-const COINS_MAX = 9;
+const COINS_MAX = 7;
 /** Further partitions get one line. */
-const SIDES_MAX = 3;
+const SIDES_MAX = 4;
 
 /**
  * Nodes that count alike. `gone` are in their count and out of their reach; `is` is the outcome.
@@ -19,7 +20,7 @@ const SIDES_MAX = 3;
  */
 
 /** @type {Record<string, string>} */
-const COINS = { here: "Its vote is counted", away: "Its vote is missing", doubt: "Its vote is in doubt", none: "It has no vote" };
+const COINS = { here: "Its vote is counted", doubt: "Its vote is in doubt", away: "Its vote is missing", none: "It has no vote" };
 
 const OUTCOMES = {
   held: ["good", "✓ quorum"],
@@ -48,17 +49,19 @@ function countOf(now, name) {
   return { ...side, is: forced ? "forced" : side.gone.length ? "outdated" : "held" };
 }
 
-/** @type {(run: Run, now: Snapshot) => Side[]} */
-function sidesOf({ members }, now) {
-  const counts = members.map((it) => countOf(now, it)).filter((it) => it !== undefined);
+/** @type {(run: Run, now: Snapshot) => Side[]} In the order of the islands, or else the largest first. */
+function sidesOf(run, now) {
+  const counts = now.cluster.members.map((it) => countOf(now, it)).filter((it) => it !== undefined);
+  const islands = islandsOf({ run, now }) ?? [];
+  const place = (/** @type {Side} */ { names }) => islands.findIndex((it) => it.includes(names[0])) >>> 0;
   const key = (/** @type {Side} */ { names: [name], view, votes, is, gone }) =>
-    JSON.stringify([partitionOf(now, name), view.length ? view : name, votes, is, gone]);
+    JSON.stringify([partitionOf(now, name), islands.find((it) => it.includes(name)), view.length ? view : name, votes, is, gone]);
   const merged = grouped(counts, key).map((all) => ({ ...all[0], names: all.flatMap((it) => it.names) }));
-  return merged.sort((a, b) => b.names.length - a.names.length);
+  return merged.sort((a, b) => place(a) - place(b) || b.names.length - a.names.length);
 }
 
-/** @param {{ now: Snapshot, side: Side }} props */
-function Coins({ now, side: { votes, voters, view, gone, is } }) {
+/** @param {{ now: Snapshot, side: Side, isSplit: boolean }} props In a partition its own votes come first, and a bar marks the majority. */
+function Coins({ now, side: { votes, voters, view, gone, is }, isSplit }) {
   const hasWitness = votes.have > voters.filter((it) => view.includes(it)).length;
   /** @type {(name: string) => string[]} Its class and its text. */
   const coin = (name) => {
@@ -68,9 +71,10 @@ function Coins({ now, side: { votes, voters, view, gone, is } }) {
     return name === "witness" && is === "asking" ? ["doubt", "…"] : ["away", "✕"];
   };
   const all = [...now.cluster.members, ...(now.cluster.witness ? ["witness"] : [])];
-  const alike = grouped(all, (it) => (all.length > COINS_MAX && it !== "witness" ? coin(it)[0] : it));
-  return html`<ul class="coins">${alike.map((names) => html`
-    <li class="coin ${coin(names[0])[0]}" title=${COINS[coin(names[0])[0]]}>
+  const [isNamed, order] = [all.length <= COINS_MAX, (/** @type {string[]} */ [name]) => Object.keys(COINS).indexOf(coin(name)[0])];
+  const alike = grouped(all, (it) => (isNamed || it === "witness" ? it : coin(it)[0])).sort((a, b) => (isSplit ? order(a) - order(b) : 0));
+  return html`<ul class="coins">${alike.map((names, at) => html`
+    <li class="coin ${coin(names[0])[0]} ${isSplit && isNamed && at + 1 === votes.needed ? "majority" : ""}" title=${COINS[coin(names[0])[0]]}>
       <b>${coin(names[0])[1].replace("1", `${names.length}`)}</b> ${listed(names)}</li>`)}</ul>`;
 }
 
@@ -78,9 +82,9 @@ function Coins({ now, side: { votes, voters, view, gone, is } }) {
 function remarks(run, frame, { names, gone, voters }) {
   const lastVote = (/** @type {string} */ name) =>
     run.snapshots.findLastIndex((it, at) => at < frame && it.nodes[names[0]]?.voters.includes(name));
-  const without = run.members.filter((it) => !voters.includes(it))
+  const without = run.snapshots[frame].cluster.members.filter((it) => !voters.includes(it))
     .map((name) => ({ name, at: lastVote(name) })).filter((it) => it.at >= 0)
-    .map(({ name, at }) => ({ name, since: seconds(run.frames[at + 1].at) }));
+    .map(({ name, at }) => ({ name, since: clock(run.frames[at + 1].at) }));
   const counts = names.length > 1 ? "count" : "counts";
   return [
     ...(gone.length ? [`${listed(names)} still ${counts} on ${listed(gone)}, now out of reach.`] : []),
@@ -96,13 +100,13 @@ const Tally = ({ side: { votes, is } }) => html`<p class="tally">
 /** @param {{ run: Run, frame: number, hasLink?: boolean }} props */
 export function Votes({ run, frame, hasLink }) {
   const now = run.snapshots[frame];
-  const sides = sidesOf(run, now);
+  const [sides, isSplit] = [sidesOf(run, now), Boolean(islandsOf({ run, now }))];
   const rest = grouped(sides.slice(SIDES_MAX), (it) => JSON.stringify([it.votes, it.is]))
     .map((all) => ({ ...all[0], names: all.flatMap((it) => it.names) }));
-  return html`<section id="votes" aria-labelledby="votes-title" tabindex="0"><h2 id="votes-title">Votes</h2>
+  return html`<section id="votes" class=${isSplit ? "split" : ""} aria-labelledby="votes-title" tabindex="0"><h2 id="votes-title">Votes</h2>
     ${sides.slice(0, SIDES_MAX).map((side) => html`<div class="side" data-nodes=${side.names.join(" ")}>
       ${sides.length > 1 && html`<h3>Counted by ${listed(side.names)}</h3>`}
-      <${Coins} now=${now} side=${side} /><${Tally} side=${side} />
+      <${Coins} now=${now} side=${side} isSplit=${isSplit} /><${Tally} side=${side} />
       ${remarks(run, frame, side).map((it) => html`<p class="belief">${it}</p>`)}
     </div>`)}
     ${rest.map((side) => html`<div class="side" data-nodes=${side.names.join(" ")}>

@@ -11,8 +11,8 @@ import { busy, data, state, update } from "./store.mjs";
 import { html, submitted, withCode } from "./ui.mjs";
 
 /** @param {{ incident: Incident, heading: string, outages: string[] }} props */
-function IncidentItem({ incident: { summary, details, checks, replays }, heading, outages }) {
-  const replay = (/** @type {string} */ lab) => (closeDialog(), openLab(lab, { teach: false }));
+function IncidentItem({ incident: { summary, details, checks, replays, assumptions }, heading, outages }) {
+  const replay = (/** @type {string} */ lab) => (closeDialog(), openLab(lab, { teach: false }, { assumed: assumptions }));
   return html`<li><h3>${heading}</h3><p><b>${summary}</b></p>
     ${[...details, ...outages].map((it) => html`<p>${it}</p>`)}
     ${checks.map((it) => html`<p class="small">Check next: ${withCode(it)}</p>`)}
@@ -46,19 +46,23 @@ function Incidents({ report, headings, text }) {
   </section>`;
 }
 
+/** @param {Explained} explained */
+export function showExplained(explained) {
+  update({ view: "why", explained });
+  document.querySelector("main")?.scrollTo(0, 0);
+}
+
 /**
  * Shows the incidents in logs; returns why not.
- * @type {(files: File[]) => Promise<string | undefined>}
+ * @type {(files: File[], isSample?: boolean) => Promise<string | undefined>}
  */
-export const explainFiles = (files) => busy("Reading the logs …", async () => {
+const explainFiles = (files, isSample) => busy("Reading the logs …", async () => {
   if (!files.length) return "Paste rows of a log, or choose its files.";
   const read = await encoded(files, "`looksalive why`");
   if (typeof read === "string") return read;
   const explained = await request("why", { files: read });
   if ("error" in explained) return explained.error;
-  closeDialog();
-  update({ view: "why", explained });
-  document.querySelector("main")?.scrollTo(0, 0);
+  showExplained({ ...explained, isSample });
 });
 
 function LogsForm() {
@@ -78,6 +82,7 @@ function LogsForm() {
   </form>`;
 }
 
-export const LogsView = () => html`${state.explained && [StillDown(state.explained), Incidents(state.explained)]}<section class="whole" aria-label="Logs to read"><${LogsForm} /></section>`;
-export const openLogsForm = () => update({ view: "why" });
-export const explainSample = () => explainFiles([new File([data.offers?.log ?? ""], "sample.log")]);
+export const LogsView = () => html`${state.explained?.isSample && html`<section id="sample" aria-label="Sample"><b>This is a sample.</b> It explains a log that comes with looksalive, not yours.</section>`}
+  ${state.explained && [StillDown(state.explained), Incidents(state.explained)]}<section class="whole" aria-label="Logs to read"><${LogsForm} /></section>`;
+export const openLogsForm = () => update({ view: "why", explained: state.explained?.isSample ? undefined : state.explained });
+export const explainSample = () => explainFiles([new File([data.offers?.log ?? ""], "sample.log")], true);

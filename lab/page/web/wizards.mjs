@@ -1,11 +1,13 @@
 // The wizards that create roles and shares, each of several operations.
 
 /** @import { Click, Cluster, Field, Part, Sheet, Values } from "./api.js" */
+/** @import { Scene } from "./types.js" */
 import { address, choice, number, required, text } from "./fields.mjs";
 import { availableDisks, takeDisk } from "./forms.mjs";
+import { resourceOfDisk, resourcesOf } from "./objects.mjs";
 import { call, createResource, names, option, quoted as q, setProperty, together } from "./operations.mjs";
 import { AVAILABLE_STORAGE } from "./recording.mjs";
-import { state } from "./store.mjs";
+import { data, state } from "./store.mjs";
 import { html } from "./ui.mjs";
 
 /** @type {(group: string, name: string, type: string, values: Values, providers?: string[]) => Click} */
@@ -29,7 +31,7 @@ function freeName({ groups }, prefix) {
 }
 
 /** All machines of the lab, also those that are no nodes. */
-const machines = () => state.run?.topology.machines ?? [];
+export const machines = () => state.run?.topology.machines ?? [];
 
 /** @type {(cluster: Cluster) => string[]} */
 const takenAddresses = ({ resources }) => [...resources.map((it) => `${it.private?.Address}`), ...machines().flatMap((it) => it.addresses)];
@@ -101,7 +103,8 @@ function wizard(title, icon, steps, present, make) {
   return {
     title, icon, present, isWizard: true,
     tabs: [...steps, { label: "Confirmation", parts: [summary] }],
-    make: (values) => ({ ...make(values), label: `Created ${values.Name}` }),
+    make: (values) => ({ ...make(values), label: `Created ${values.Name}`, rollback: together([call("", "offline-group", { group: values.Name }),
+      call("", "delete-group", { group: values.Name, "with-resources": true })]) }),
   };
 }
 
@@ -119,14 +122,25 @@ const genericService = (cluster) => wizard("New generic service", "app", [
 (values) => withAccessPoint(cluster, values, [`${values.Service} (${values.Name})`, "Generic Service", { ServiceName: values.Service }],
   `Add-ClusterGenericServiceRole -ServiceName ${q(values.Service)}`));
 
-/** @type {(cluster: Cluster) => Sheet} */
-const virtualMachine = (cluster) => wizard("New virtual machine", "screen",
-  [{ label: "Virtual machine", parts: [nameField(cluster), number("Memory", "Memory", { unit: "GB", min: 1, max: 1024 })] }],
-  { Name: freeName(cluster, "VM"), Memory: "4" },
-  ({ Name: group, Memory }) => together([createGroup(group), createResource(group, `Virtual Machine ${group}`, "Virtual Machine"),
-    call("", "set-private-property", { target: { kind: "resource", name: `${group}/Virtual Machine ${group}` },
-      name: "LabMemoryBytes", value: Number(Memory) * 2 ** 30, create: true }), start(group)],
-    `New-VM ${q(group)} -MemoryStartupBytes ${Memory}GB\nAdd-ClusterVirtualMachineRole -VMName ${q(group)}\nStart-VM ${q(group)}`));
+/** @type {(cluster: Cluster, scene: Scene) => Sheet} */
+function virtualMachine(cluster, scene) {
+  const volumes = Object.fromEntries(cluster.disks.flatMap(({ name, number }) => {
+    const path = resourceOfDisk(scene, name)?.volume;
+    return path ? [[`${number}`, path]] : [];
+  }));
+  const [first = ""] = Object.keys(volumes);
+  /** @type {Part[]} */
+  const parts = [nameField(cluster), number("Memory", "Memory", { unit: "GB", min: 1, max: 1024 }), first ? choice("Volume", "Stored on", volumes)
+    : () => html`<p class="soft">The cluster has no shared volume, so this guest depends on no disk.</p>`];
+  return wizard("New virtual machine", "screen", [{ label: "Virtual machine", parts }], { Name: freeName(cluster, "VM"), Memory: "4", Volume: first },
+    ({ Name: group, Memory, Volume }) => {
+      const set = (/** @type {string} */ name, /** @type {unknown} */ value) =>
+        call("", "set-private-property", { target: { kind: "resource", name: `${group}/Virtual Machine ${group}` }, name, value, create: true });
+      return together([createGroup(group), createResource(group, `Virtual Machine ${group}`, "Virtual Machine"),
+        set("LabMemoryBytes", Number(Memory) * 2 ** 30), ...(Volume ? [set("LabVolume", Volume)] : []), start(group)],
+      `New-VM ${q(group)} -MemoryStartupBytes ${Memory}GB${option("Path", volumes[Volume])}\nAdd-ClusterVirtualMachineRole -VMName ${q(group)}\nStart-VM ${q(group)}`);
+    });
+}
 
 /** @type {(cluster: Cluster) => Sheet} */
 const emptyRole = (cluster) => ({
@@ -135,10 +149,18 @@ const emptyRole = (cluster) => ({
   make: ({ Name }) => ({ ...createGroup(Name), label: `Created ${Name}` }),
 });
 
-/** @type {[label: string, icon: string, sheet: (cluster: Cluster) => Sheet][]} */
+/** @type {(scene: Scene) => string | false} A page may not start programs on this computer. */
+const needsSimulator = ({ run }) => data.live && run.backend !== "sim" && "Only in the simulator";
+
+/** @type {(scene: Scene) => string | false} */
+const needsDisk = (scene) => !resourcesOf(scene, AVAILABLE_STORAGE).length && "Needs a disk in Available Storage";
+
+/** @type {{ label: string, icon: string, sheet: (cluster: Cluster, scene: Scene) => Sheet, obstacle?: (scene: Scene) => string | false }[]} */
 export const WIZARDS = [
-  ["File server", "folder", fileServer], ["Generic service", "app", genericService],
-  ["Virtual machine", "screen", virtualMachine], ["Empty role", "role", emptyRole],
+  { label: "File server", icon: "folder", sheet: fileServer, obstacle: needsDisk },
+  { label: "Generic service", icon: "app", sheet: genericService, obstacle: needsSimulator },
+  { label: "Virtual machine", icon: "screen", sheet: virtualMachine, obstacle: needsSimulator },
+  { label: "Empty role", icon: "role", sheet: emptyRole },
 ];
 
 /** @type {(cluster: Cluster, group: string) => Sheet} */
@@ -154,6 +176,7 @@ export function newShare({ resources }, group) {
         call("", "online-resource", { resource: `${group}/${name}` }),
       ], `New-SmbShare -Name ${q(name)} -Path ${q(Path)} -ScopeName ${q(String(host?.private?.Name))}`),
       label: `Added the share ${name} to ${group}`,
+      rollback: together(["offline-resource", "delete-resource"].map((it) => call("", it, { resource: `${group}/${name}` }))),
     }),
   };
 }
