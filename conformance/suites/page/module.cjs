@@ -36,6 +36,7 @@ async function main() {
   assert.match(JSON.stringify(await ask("edit", { lab })), /two-node-disk-witness/);
   const managed = await ask("manage", { lab, seed: 1, history: [], queries: [{ do: "show" }] });
   assert.ok(managed.responses[0].status.quorate);
+  assert.equal((await ask("open_files", { files: files("topologies/two-node-disk-witness.lab.yaml") })).lab, lab);
   const audit = await ask("audit", { files: files("fixtures/released/collector-3.json") });
   assert.equal(audit.report.verdict, "passed");
   assert.equal((await ask("why", { files: files(logs) })).report.incidents.length, 1);

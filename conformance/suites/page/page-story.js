@@ -5,9 +5,9 @@
   const { go } = await import("page/player.mjs");
   const all = (selector, within = document) => [...within?.querySelectorAll(selector) ?? []];
   const text = (selector) => document.querySelector(selector)?.textContent ?? "";
-  const word = (node) => (document.querySelector(`[data-machine="${node}"]`)?.dataset.state ?? text(`[data-node="${node}"] .state`)).split(",")[0];
+  const word = (node) => (document.querySelector(`[data-machine="${node}"], [data-node="${node}"]`)?.dataset.state ?? "").split(",")[0];
   const counts = (kind, ...words) => all(`.countdown.${kind}`).some((it) => words.every((one) => it.textContent.includes(one)));
-  const hasWitness = (node) => text(`.side[data-nodes~="${node}"] .coin.here:last-child`).includes("witness");
+  const hasWitness = (node) => all(`.side[data-nodes~="${node}"] .coin.here`).some((it) => it.textContent.includes("witness"));
   const chip = (role, node) => document.querySelector(`[data-node="${node}"] [data-key="group ${role}"]`);
   const holder = (disk) => all(`.thing[data-key$=" ${disk}"]`).map((it) => it.dataset.holder).find(Boolean);
   const hasCopy = (words) => all(".thing.disk title").some((it) => it.textContent.endsWith(words));
@@ -54,7 +54,7 @@
     [/^(.+) is removed\.$/, (role) => !all(`.chip[data-key="group ${role}"]`).length],
     [/^(.+) has failed on ([^\s.]+)/, (role, node) => !chip(role, node)?.matches(".online")],
     [/^looksalive holds (.+) back/, (role) => counts("lost-owner", role)],
-    [/^No (?:other )?node that is up may own (.+)\./, (role) => !all(`.chip.online[data-key="group ${role}"]`).length],
+    [/^No (?:other )?node that is up may own (.+)\./, (role) => all(`.chip:not(.online)[data-key="group ${role}"]`).length === 1],
     [/^The replica of .+ on (\S+) is (PRIMARY|suspended)/, (node, is) => text(`[data-node="${node}"] .replica`).includes(is.toUpperCase())],
     [/^The (?:replica|lease) of .+ on (\S+) (?:is not failover ready|has expired)/, (node) => !text(`[data-node="${node}"] .replica`).includes("PRIMARY")],
     [/^The load balancer sends the clients of (.+) to ([^\s.]+)/, (role, node) => chip(role, node)?.matches(".online")],
@@ -90,7 +90,10 @@
   const isTrueLine = (said) => SUMMARY_CLAIMS.every(([pattern, holds]) => !pattern.test(said) || holds(pattern.exec(said)[1]));
 
   const contradicted = [];
-  for (const [sentence, { frame, also, time, number }] of state.run.sentences.entries()) {
+  for (const [sentence, { frame, also, time, number, event }] of state.run.sentences.entries()) {
+    // A node with many roles names the selected one.
+    const role = state.run.topology.groups.filter((it) => ` ${event.say}`.replace(/[.,]( |$)/g, " ").includes(` ${it.name} `)).at(-1);
+    state.selected = role && { kind: "group", name: role.name };
     await go(frame, { sentence, time });
     const said = text("#story .say");
     if (!(number === undefined ? isTrueLine(said) : isTrue(said, also))) contradicted.push(`${state.time} ms: ${said} | ${tallies().join(" | ")}`);

@@ -1,21 +1,23 @@
 """page.py PROGRAM CHROMIUM FOLDER [PICTURES]: uses the page of `looksalive open` as people do."""
 
-import base64
 import json
 import re
 import subprocess
 import sys
-import zlib
 
 import page_building
+import page_clients
+import page_history
 import page_lessons
 import page_manager
 import page_picture
+import page_sequences
 import page_sheets
+import page_store
 import page_summary
 import page_work
 import page_workspace
-from page_driver import Suite, check
+from page_driver import Suite, check, link
 
 LAB = "topologies/two-node-disk-witness.lab.yaml"
 STRETCH = "topologies/two-site-stretch.lab.yaml"
@@ -56,13 +58,15 @@ def every_menu_entry_can_be_done(suite):
       const [scene, refused] = [{ run: state.run, now: state.run.snapshots[state.frame] }, []];
       for (const [kind, ...name] of things.map(it => it.split(' '))) {
         const entries = usable(it.menuOf(scene, { kind, name: name.join(' ') }).flat());
-        for (const { label, fault, step } of entries.filter(one => one.fault || one.step)) {
-          const acts = [{ at: state.time + 0.001, fault, step }];
-          const run = await request('play', { ...state.request, acts });
+        const forms = entries.flatMap(({ label, click, step }) =>
+          step ? [{ label, step }] : click?.requests[0].do === 'fault' ? [click] : []);
+        for (const act of forms) {
+          const acts = [{ ...act, at: state.time + 0.001 }];
+          const run = await request('play', { ...state.request, acts, without_copy: true });
           const row = run.report?.steps.find(it => !it.line && it.verdict !== 'passed');
           // A cluster without quorum refuses commands, or never answers them.
           const isOwn = /^the cluster refused|^no answer came/.test(row?.detail);
-          if (run.error || (row && !isOwn)) refused.push([label, run.error ?? row.detail]);
+          if (run.error || (row && !isOwn)) refused.push([act.label, run.error ?? row.detail]);
         }
       }
       return [things.length, refused];
@@ -90,20 +94,20 @@ def the_mechanism_is_shown(suite):
     with suite.served("3") as address:
         page = suite.open(address)
         page.button("Skip all questions")
-        page.sees("#mechanism", "A client of files is served by n1")
+        page.sees(".client", "A client of filesServed by n1")
         check(re.search(r"LooksAlive [0-5] s ago", page.text("#mechanism")), "no poll is shown")
         check((page.count(".beat"), page.count(".missed")) == (2, 0), "heartbeats do not arrive")
         for _ in range(7):
             page.press(".")
         page.sees("#mechanism", "n2 misses n1: 7 of 10 heartbeats SameSubnetThreshold")
-        page.sees("#mechanism", "A client of files waits, for 7 s")
+        page.sees(".client", "Waiting 0:0")
         check(page.count(".missed[data-beat='n1 n2']") == 1, "the missed heartbeat is not drawn")
         page.picture("heartbeats")
         page.press(" ")
         page.sees("#mechanism", "n2 challenges san/quorum")
         page.press(" ")
         page.press("End")
-        page.sees("#mechanism", "A client of files is served by n2")
+        page.sees(".client", "Served by n2")
         for table, row in [
             ("roles", "filesOnlineFile Servern2Medium"), ("nodes", "n1Down1"),
             ("disks", "OnlineDisk Witness in Quorumn21.00 GBsan/quorum"),
@@ -132,12 +136,6 @@ scenario:
         check(page.count(".card") == 4, "the new node is not drawn")
         page.call("player", "it.goToTime(5000)")
         check((page.count(".card"), page.count(".witness")) == (3, 0), "they are drawn too early")
-
-
-def link(**place):
-    text = json.dumps({"seed": "1", "trace": "old", **place})
-    packed = zlib.compress(text.encode(), wbits=-9)
-    return "#" + base64.urlsafe_b64encode(packed).decode().rstrip("=")
 
 
 def a_link_of_the_second_version_opens(suite):
@@ -191,7 +189,8 @@ def a_running_lab_is_watched_and_broken(suite):
                 said = page.call("backend", f"it.post({request})")
                 check(why in said.get("error", ""), said)
             suite.looksalive("down")
-            page.sees("#transport", "Ended")
+            page.sees("#lost-contact", "is lost")
+            check(not page.count("[data-health=good]"), "something is green without contact")
     finally:
         subprocess.run([suite.program, "down"], check=False, capture_output=True)
 
@@ -234,6 +233,12 @@ def every_node_has_its_cable(suite):
         page.picture("sixteen", whole=False)
 
 
+def drawn_sequences(suite):
+    """One for each lab; the stage `page-sequences` plays more."""
+    with suite.served() as address:
+        page_sequences.play(suite, address, range(len(page_sequences.LABS)))
+
+
 def a_lab_is_built_and_exported(suite):
     with suite.served() as address:
         page_building.two_sites_are_built_cut_and_exported(suite, address)
@@ -257,6 +262,7 @@ Suite(*sys.argv[1:5]).run([
     a_failed_run_shows_its_verdict_first, every_node_has_its_cable, a_lab_is_built_and_exported,
     the_lab_file_is_edited, a_listing_is_audited, *page_lessons.CASES, *page_picture.CASES,
     *page_summary.CASES, *page_manager.CASES, *page_workspace.CASES, *page_sheets.CASES,
-    *page_work.CASES, page_manager.a_running_ticket_is_repaired,
-    page_manager.a_lab_of_processes_is_administered,
+    *page_work.CASES, *page_history.CASES, *page_store.CASES, *page_clients.CASES,
+    page_history.a_running_lab_reconnects, page_manager.a_running_ticket_is_repaired,
+    page_manager.a_lab_of_processes_is_administered, drawn_sequences,
 ])

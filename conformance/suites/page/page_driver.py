@@ -1,5 +1,6 @@
 """What the tests of the page do with it: real clicks and keys, and waiting for what it shows."""
 
+import base64
 import contextlib
 import json
 import os
@@ -7,10 +8,11 @@ import subprocess
 import sys
 import time
 import traceback
+import zlib
 
 from browser import Browser, Failure
 
-VIEWS = "#lab, #map .empty, #start, #list, .whole"
+VIEWS = "#lab, #map .empty, #start, #stage, #list, .whole"
 IDLE = f"document.querySelector('{VIEWS}') && !document.body.ariaBusy"
 SIZES = {"720p": (1280, 720), "xga": (1024, 768), "phone": (390, 844)}
 AXE = "target/tools/node/node_modules/axe-core/axe.min.js"
@@ -26,6 +28,13 @@ OFF_SCREEN = """[...document.querySelectorAll(%r)].filter(it => {
 def check(holds, what):
     if not holds:
         raise Failure(what)
+
+
+def link(**place):
+    """The end of an address, as an earlier release has written it."""
+    text = json.dumps({"seed": "1", "trace": "old", **place})
+    packed = zlib.compress(text.encode(), wbits=-9)
+    return "#" + base64.urlsafe_b64encode(packed).decode().rstrip("=")
 
 
 class Suite:
@@ -117,6 +126,10 @@ class Tab:
 
     def text(self, selector):
         return self.run(f"document.querySelector({json.dumps(selector)})?.textContent") or ""
+
+    def texts(self, selector):
+        found = f"document.querySelectorAll({json.dumps(selector)})"
+        return self.run(f"[...{found}].map(it => it.textContent)")
 
     def count(self, selector):
         return self.run(f"document.querySelectorAll({json.dumps(selector)}).length")

@@ -41,7 +41,10 @@ def a_task_is_done_handed_in_and_graded(suite):
             page.click("#ask button", words)
         page.act("node n2", "Resume > Do not fail roles back")
         page.sees("#ask", "Not yet")
+        page.reload()
+        page.sees("#ask", "Your commands: Resume-ClusterNode n2 -Failback NoFailback")
         page.act("group web", "Move > n2")
+        page.sees("#ask", "Done: Resume-ClusterNode n2 -Failback NoFailback; Move-ClusterGroup web")
         page.sees("#ask", "2 of 3 right")
         page.button("Next lesson: 2. A program fails")
         for words in ["n1", "Answer: n1"]:
@@ -66,7 +69,10 @@ def a_role_that_runs_twice_is_drawn_twice(suite):
         page.picture("split-brain", whole=False)
         page.sees("#lab", "Split brain: web runs on n1")
         page.sees(".alarm", "forced")
-        check(page.count(".card [data-key='group web']") == 2, "web is not drawn on two nodes")
+        running = page.count(".card .online[data-key='group web']")
+        check(running == 2, "web is not drawn as running on two nodes")
+        page.sees("#story .split", "Split brain: web runs on n1")
+        check(page.texts(".client .why") == ["The other copy lacks its writes."] * 2, "no harm")
 
 
 def a_role_is_drawn_failed_and_does_not_return_to_a_lost_node(suite):
@@ -96,11 +102,13 @@ def a_partition_asks_the_witness_together(suite):
 def a_guest_serves_during_its_live_migration(suite):
     with suite.served("1") as address:
         page = suite.open(address)
-        for lesson, client in [(12, "web is served by n3"), (1, "web waits")]:
+        for lesson, client in [(12, "of webServed by n3"), (1, "of webWaiting")]:
             page.call("runs", f"it.openLab(data.labs[{lesson - 1}].text, {{ teach: false }})")
             sentence = "state.run.sentences.find(one => one.event.say.includes('web moves'))"
-            page.call("player", f"it.go({sentence}.frame)")
-            page.sees("#mechanism", client)
+            page.call("menu", "it.select({ kind: 'group', name: 'web' })")
+            # A client asks once a second.
+            page.call("player", f"it.goToTime({sentence}.event.at + 1000)")
+            page.sees(".client", client)
 
 
 def the_timeline_follows_the_picture(suite):
@@ -170,6 +178,7 @@ def every_lesson_fits_projectors_and_a_phone(suite):
                 page.press("p")
             for number in range(1, page.call("store", "data.labs.length") + 1):
                 lesson_fits(page, number, screen)
+            page.call("player", "it.go(state.run.asks[0].frame)")
             page.run("document.querySelector('#ask').style.marginTop = '100vh'")
             check(page.run(OFF_SCREEN % "#ask h2"), "a question below the screen is not noticed")
             suite.close_tabs()

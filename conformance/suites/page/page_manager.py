@@ -42,7 +42,7 @@ TICKETS = [
       ("cluster", "Cluster Group/Cluster Name", "Bring online"),
       ("nodes", "HV1", "Resume > Do not")]),
     ([("nodes", "n3", "Start cluster service > Normally")],
-     [("nodes", "n3", "Start cluster service > Force quorum"), START]),
+     [("nodes", "n3", "Start cluster service > Force quorum")]),
     ([("nodes", "n2", "Start cluster service > Normally")],
      [("nodes", "n2", "Start cluster service > Normally"), ("nodes", "n2", "Resume > Do not")]),
 ]
@@ -65,8 +65,9 @@ def start_screen(suite, **options):
 
 def open_lab(page, shelf, name):
     """Opens any lab of a shelf of the start screen."""
-    page.click(f"[aria-label={shelf}] > .link")
-    page.click(f"dialog [data-lab={name}]")
+    if shelf == "Labs":
+        page.click("[aria-label=Labs] > .link")
+    page.click(f"{'dialog' if shelf == 'Labs' else '#start'} [data-lab={name}]")
 
 
 def fill(page, fields):
@@ -157,7 +158,7 @@ def tickets_are_solved_by_clicks(suite):
             page.home()
         check(not problems, problems)
         handed = json.loads(page.call("notebook", "it.handIn('A student')"))
-        handed[0]["history"] = []
+        handed[0]["history"] = [{"text": "Start-Sleep 1", "requests": [], "seconds": 1}]
         path = suite.write("tickets.json", json.dumps(handed))
         rows = json.loads(suite.looksalive("lessons", "grade", path, "--format", "json"))
         check([it["right"] for it in rows] == [False] + [True] * 12, rows)
@@ -188,7 +189,7 @@ def a_course_is_followed(suite):
             (("nodes", "SVR2", "Stop cluster service"), "nodes", "SVR2Down"),
             (("nodes", "SVR2", "Start cluster service > Normally"), "nodes", "SVR2Up"),
             (("disks", "san/disk2", "Add to Cluster Shared"), "disks",
-             r"C:\ClusterStorage\Cluster Disk 2"),
+             r"C:\ClusterStorage\Volume1"),
         ]:
             error = use(page, *click)
             page.show(view)
@@ -211,7 +212,7 @@ def a_course_is_followed(suite):
 
 # The requests of every entry of every menu. Each field of a sheet gets another value.
 REQUESTS = """(async () => {
-  const { ask } = await import('page/administered.mjs');
+  const { ask } = await import('page/queries.mjs');
   const { LISTS, resourceRows } = await import('page/lists.mjs');
   const scene = { run: state.run, now: state.run.snapshots[state.frame] };
   const { snapshot } = await ask({ do: 'snapshot' });
@@ -236,7 +237,7 @@ def every_operation_has_a_control(suite):
             check(not page.count(".card.off") and page.count(".chip.online"), f"{lab} opens broken")
             for request in page.call("menu", REQUESTS):
                 if (action := request.get("operation", {}).get("action")) in wanted:
-                    check(page.call("administered", f"it.ask({json.dumps(request)})"), request)
+                    check(page.call("queries", f"it.ask({json.dumps(request)})"), request)
                     wanted.remove(action)
             page.home()
         create_cluster(page)
@@ -290,6 +291,9 @@ def a_lab_of_processes_is_administered(suite):
             suite.looksalive("expect", "{ role: app, is: online, node: n3, within: 30s }")
             refusal = use(page, "roles", "app/prog", "Properties", {"private CommandLine": "true"})
             check("could start a program" in refusal, refusal)
+            page.click("#list button", "Add role")
+            closed = page.texts(".menu [aria-disabled]")
+            check(sum("Only in the simulator" in it for it in closed) == 2, closed)
     finally:
         suite.looksalive("down")
 

@@ -16,14 +16,14 @@ from page_manager import (
 # Opens every sheet that edits something, shows each of its tabs, and submits it untouched. Gives
 # the number of sheets, and what was wrong with them.
 UNTOUCHED = """(async () => {
-  const { ask } = await import('page/administered.mjs');
+  const { ask } = await import('page/queries.mjs');
   const { LISTS, resourceRows } = await import('page/lists.mjs');
   const { openSheet } = await import('page/sheet.mjs');
   const { closeDialog } = await import('page/dialogs.mjs');
   const drawn = () => new Promise(done => setTimeout(done));
   const all = selector => [...document.querySelectorAll(selector)];
   const scene = { run: state.run, now: state.run.snapshots[state.frame] };
-  const [{ snapshot }, history] = [await ask({ do: 'snapshot' }), state.manager?.history];
+  const [{ snapshot }, history] = [await ask({ do: 'snapshot' }), state.request];
   const objects = [...Object.values(LISTS).flatMap(list => list.rows(scene)),
     ...scene.run.topology.groups.flatMap(role => resourceRows(scene, role.name))];
   const leaves = some => some.flatMap(one => one.entries ? leaves(one.entries) : [one]);
@@ -44,7 +44,7 @@ UNTOUCHED = """(async () => {
     }
     all('dialog form')[0].requestSubmit();
     await drawn();
-    const hasActed = state.busy || state.manager?.history !== history;
+    const hasActed = state.busy || state.request !== history;
     if (hasActed || !all('dialog .main:disabled').length) wrong.push([sheet.title, 'acts']);
     closeDialog();
     await drawn();
@@ -87,7 +87,7 @@ def fields_have_units_and_names(suite):
         check(not use(page, "roles", "FS1/server", "Properties", {
             "common RestartPeriod": "1,5", "depends fs-ip": "or data",
             "unset common RetryPeriodOnFailure": True}), "the policy is refused")
-        snapshot = page.call("administered", SNAPSHOT)
+        snapshot = page.call("queries", SNAPSHOT)
         role = next(it for it in snapshot["groups"] if it["name"] == "Printers")
         server = next(it for it in snapshot["resources"] if it["name"] == "server")
         found = [role["preferred-owners"], server["properties"]["RestartPeriod"],
@@ -133,7 +133,7 @@ def a_refused_sheet_keeps_its_values_and_changes_nothing(suite):
         page.sees("dialog footer", "ERROR_")
         check(page.value("[name='common CrossSubnetThreshold']") == "40", "the value is gone")
         close_dialog(page)
-        now = page.call("administered", SNAPSHOT)["cluster"]["properties"]["CrossSubnetThreshold"]
+        now = page.call("queries", SNAPSHOT)["cluster"]["properties"]["CrossSubnetThreshold"]
         check(now == 20 and not page.count("#history li"), "a part of it was done")
 
 

@@ -64,7 +64,7 @@ def back_and_reload_work(suite):
         page.sees("h1", "Audit a real")
         back(page, "Two nodes")
         page.home()
-        page.click(".resume a")
+        page.click(".resume button")
         page.sees("h1", "Two nodes")
         page.run("location.hash = 'cluster=OTHER'")
         page.sees("#note", "no cluster OTHER")
@@ -152,12 +152,11 @@ def work_is_saved_to_a_file_where_the_browser_stores_nothing(suite):
         for path in [suite.write("work.json", text), WORK]:
             other.run("localStorage.clear()")
             other.reload()
-            for news in ["tickets: 1; clusters: 1", "Nothing in it is new"]:
+            for news in ["New or further: 2 items", "Nothing in it is new"]:
                 drop(other, path)
                 other.sees("#note", news)
             other.sees("[data-lab=ticket-3]", "Solved")
-            other.button("Yours (1)")
-            other.click("[data-cluster=CLUSTER1]")
+            other.click("[data-work=cluster]")
             other.sees("#list", "SVR2Up")
             other.home()
 

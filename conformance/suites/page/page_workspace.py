@@ -56,7 +56,6 @@ SIMULATED = """(async () => {
 def a_failover_plays_out_and_is_rewound(suite):
     with start_screen(suite, moves=True) as page:
         page.click("[data-lab=two-node-disk-witness]")
-        # The sheet takes the lab out of its scenario, at the moment shown.
         check(not use(page, "roles", "fs1", "Properties", {"common Priority": "3000"}), "refused")
         page.sees("#list", "High")
         page.act("node n1", "Cut its power")
@@ -83,7 +82,7 @@ def a_failover_plays_out_and_is_rewound(suite):
         for _ in range(2):
             page.click("[data-key=undo]")
         page.sees("#list", "fs1OnlineFile Servern1Medium")
-        check(page.call("store", "Boolean(state.run.report)"), "the scenario is not back")
+        check(page.call("store", "!state.request.acts.length"), "the scenario is not back")
 
 
 def the_story_follows_a_role_that_is_stopped_or_removed(suite):
@@ -104,17 +103,16 @@ def the_story_follows_a_role_that_is_stopped_or_removed(suite):
         page.click("[data-lab=two-node-disk-witness]")
         use(page, "roles", "fs1", "Stop role")
         page.sees("#story .say", "fs1 stays down")
-        page.sees("#mechanism", "A client of fs1 waits")
+        page.sees(".client", "A client of fs1Waiting")
 
 
-def a_booting_guest_names_no_key_of_the_lab_file(suite):
+def the_client_of_a_booting_guest_waits(suite):
     with address_of_page(suite) as address:
         page = suite.open(address)
         page.call("runs", f"it.openLab({json.dumps(LARGE.replace('1-200', '1-2'))})")
         use(page, "roles", "VM1", "Move with a restart > Turn it off > Best")
-        booting = "state.run.frames.findLastIndex(one => /booting/.test(one.served?.VM1?.outage))"
-        page.call("player", f"it.go({booting})")
-        page.sees("#mechanism", "(the guest of VM1/vm is still booting)")
+        page.call("player", "it.goToTime(state.run.outcomes[0].at + 15000)")
+        page.sees(".client", "of VM1Waiting 0:1")
 
 
 def lost_contact_is_no_failure(suite):
@@ -131,10 +129,11 @@ def lost_contact_is_no_failure(suite):
 
 
 def a_ticket_shows_only_what_an_administrator_sees(suite):
-    hidden = """state.run.frames.flatMap(({ wounds, dead, events = [], nodes = {}, served = {} }) =>
+    hidden = """state.run.frames.flatMap(({ wounds, dead, events = [], nodes = {} }) =>
       [wounds, dead, ...events.map(one => one.fault || one.why || !one.node),
-        ...Object.values(nodes).map(one => one.life === 'frozen'),
-        ...Object.values(served).map(one => one.outage)]).filter(Boolean)"""
+        ...Object.values(nodes).map(one => one.life === 'frozen')])
+      .concat(state.run.clients.flatMap(one => one.periods.map(({ why }) => why)),
+        [state.run.report, state.run.summary]).filter(Boolean)"""
     with start_screen(suite) as page:
         for number in [1, 4, 9, 12]:
             open_lab(page, "Tickets", f"ticket-{number}")
@@ -222,7 +221,7 @@ def two_hundred_roles_are_searched_and_sorted(suite):
         sizes = page.run("""[...document.querySelectorAll('#lab .name text')]
           .map(it => it.getScreenCTM().a * it.getAttribute('font-size'))""")
         rows = page.run("document.querySelector('#list .grid').clientHeight / 26 - 1")
-        check(min(sizes) >= 9.5 and rows >= 4, (min(sizes), rows))
+        check(min(sizes) >= 10.95 and rows >= 4, (min(sizes), rows))
         is_accessible(page, "large")
         page.click("#list th button", "Name")
         check(page.run(NAMES)[0] == "VM200", "it is not sorted downwards")
@@ -237,19 +236,18 @@ def a_large_scenario_is_administered_and_comes_back(suite):
         page = open_large(suite, address)
         # This waits behind the request that prepares the moment.
         time.sleep(1)
-        page.call("administered", "Boolean(await it.ask({ do: 'show' }))")
+        page.call("queries", "Boolean(await it.ask({ do: 'show' }))")
         for role in ["VM1", "VM2"]:
             check(not use(page, "roles", role, "Stop role"), role)
             page.sees(f"[data-object={role}]", "Offline")
         pieced = page.call("store", frames)
-        page.call("administered", "it.rewind(2)")
+        page.reload()
         check(page.call("store", frames) == pieced, "the frames differ from those sent at once")
         for _ in range(2):
             page.click("[data-key=undo]")
         page.sees("[data-object=VM1]", "Online")
         page.act("node HV2", "Cut its power")
-        check(page.call("store", "state.request.acts.length === 1 && !state.manager"),
-              "a fault is no step of the scenario")
+        check(page.call("store", "state.request.acts.length") == 1, "undone actions stay")
 
 
 def print_times(name, times):
@@ -295,7 +293,6 @@ def click_benchmark(suite):
         for node, has in [("HV2", "no role"), ("HV1", "all roles")]:
             faults = []
             for second in range(31, 36):
-                # The page would reuse the run of the same fault at the same time.
                 page.call("player", f"it.goToTime({second * 1000})")
                 time.sleep(READING)
                 faults.append(chosen(f"[data-key='node {node}']", "Cut its power"))
@@ -354,5 +351,5 @@ CASES = [
     two_hundred_roles_are_searched_and_sorted, every_view_is_accessible_and_fits,
     the_samples_show_a_cause_and_a_named_cluster, a_large_scenario_is_administered_and_comes_back,
     the_story_follows_a_role_that_is_stopped_or_removed, lost_contact_is_no_failure,
-    a_booting_guest_names_no_key_of_the_lab_file,
+    the_client_of_a_booting_guest_waits,
 ]

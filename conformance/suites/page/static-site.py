@@ -8,6 +8,7 @@ from pathlib import Path
 
 import page_building
 import page_manager
+import page_sequences
 import page_sheets
 import page_work
 import page_workspace
@@ -68,6 +69,10 @@ def a_broken_module_plays_nothing(suite):
     page.until("document.body?.innerText.includes('The simulator stopped')")
 
 
+def drawn_sequences(suite):
+    page_sequences.play(suite, PAGE.as_uri(), range(170, 200))
+
+
 def replay_benchmark(suite):
     """Prints figures and judges none: a busy machine is no defect."""
     page = suite.open(PAGE.as_uri())
@@ -86,5 +91,5 @@ Suite(*sys.argv[1:5]).run([
     a_lab_is_built_and_exported, the_lab_file_is_edited, a_listing_is_audited_and_nothing_is_sent,
     a_recording_can_be_broken_further, a_broken_module_plays_nothing, replay_benchmark,
     *page_manager.CASES, *page_workspace.CASES, *page_sheets.CASES, *page_work.CASES,
-    page_workspace.click_benchmark,
+    drawn_sequences, page_workspace.click_benchmark,
 ])
