@@ -128,9 +128,10 @@ def outages_are_those_of_the_report(suite: Suite) -> None:
 
 
 def the_tour_loses_what_the_terminal_loses(suite: Suite) -> None:
-    lost = sum(it["writes"]["lost"] for it in reported(suite, "topologies/split-brain.lab.yaml"))
+    writes = [it["writes"] for it in reported(suite, "topologies/split-brain.lab.yaml")]
+    lost, confirmed = (sum(it[key] for it in writes) for key in ["lost", "acknowledged"])
     with start_screen(suite) as page:
-        page.sees(".shelves > :first-child", f"{lost} of")
+        page.sees(".shelves > :first-child", f"{lost} of {confirmed} ")
         page.button("Start the tour")
         for step, (selector, words) in enumerate([
             ("[data-client=west-shop]", "Served by SQL1"), ("[data-client=west-shop]", "Waiting"),

@@ -96,6 +96,7 @@ def a_refusal_is_a_step(suite: Suite) -> None:
         use(page, "nodes", "n2", "Pause > Do not drain")
         check("5071" in use(page, "nodes", "n1", "Pause > Drain roles"), "the drain succeeds")
         page.sees("#history li", "Not done: Drained n1Error 5071")
+        check("line 0" not in page.text("#story"), page.text("#story"))
         for _ in range(2):
             page.click("[data-key=undo]")
         page.act("node n2", "Cut its power")

@@ -44,6 +44,7 @@ def files_neither_overwrite_nor_double(suite: Suite) -> None:
             use(one, *click)
         carry(suite, other, one)
         check(one.count("[data-work=ticket]") == 2, one.texts("#work li"))
+        one.sees("#work li:last-child", "From a file")
         one.click("[data-lab=ticket-13]")
         check(grade(one).startswith("Solved"), "the repair is overwritten")
         one.home()

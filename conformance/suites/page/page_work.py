@@ -152,7 +152,7 @@ def work_is_saved_to_a_file_where_the_browser_stores_nothing(suite):
         for path in [suite.write("work.json", text), WORK]:
             other.run("localStorage.clear()")
             other.reload()
-            for news in ["New or further: 2 items", "Nothing in it is new"]:
+            for news in ["2 pieces of work were added", "Nothing in it is new"]:
                 drop(other, path)
                 other.sees("#note", news)
             other.sees("[data-lab=ticket-3]", "Solved")

@@ -2,6 +2,7 @@
 
 /** @import { Entry } from "./api.js" */
 /** @import { Scene } from "./types.js" */
+import { machineStatus } from "./health.mjs";
 import { quoted } from "./operations.mjs";
 import { listed } from "./text.mjs";
 
@@ -63,7 +64,7 @@ function ofRouter({ run: { topology } }) {
 /** @type {Record<string, Faults>} */
 const FAULTS = {
   node: ofNode,
-  machine: ({ now }, name) => [power(name, now.wounds.stopped?.[name] === "off")],
+  machine: ({ now }, name) => [power(name, machineStatus(now, name).word === "off")],
   network: ofNetwork,
   router: ofRouter,
   disk: (_, name) => [

@@ -79,8 +79,8 @@ export function splitBrain({ topology }, now) {
  * Of a machine that is no node.
  * @type {(now: Snapshot, name: string) => Status}
  */
-export function machineStatus({ wounds }, name) {
-  const word = wounds.stopped?.[name];
+export function machineStatus({ wounds, nodes }, name) {
+  const word = ["off", "frozen"].find((it) => it === nodes[name]?.life) ?? wounds.stopped?.[name];
   if (!word) return { word: "running", health: "good" };
   return { word, health: word === "off" ? "bad" : "warning" };
 }

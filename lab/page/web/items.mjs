@@ -83,7 +83,7 @@ export function addItem(other) {
   const longer = all.find((it) => contains(it, other));
   const own = longer ?? all.find((it) => contains(other, it));
   if (!own) {
-    saveItem(newId(), { ...other, changed: Math.min(other.changed, (all[0]?.changed ?? Infinity) - 1) });
+    saveItem(newId(), { ...other, isSecond: all.length > 0, changed: Math.min(other.changed, (all[0]?.changed ?? Infinity) - 1) });
     return true;
   }
   const isFurther = !longer && hasContent(other);
@@ -92,7 +92,7 @@ export function addItem(other) {
   const [solved] = [own, other].filter((it) => it.solution);
   const graded = solved ? { solution: solved.solution, hints: solved.hints, revealed: solved.revealed } : help;
   const isNew = isFurther || graded.solution !== own.solution || (graded.hints ?? 0) !== (own.hints ?? 0) || Boolean(graded.revealed) !== Boolean(own.revealed);
-  if (isNew) saveItem(own.id, { ...(isFurther && other), ...graded, changed: own.changed });
+  if (isNew) saveItem(own.id, { ...(isFurther && other), ...graded, isSecond: own.isSecond, changed: own.changed });
   return isNew;
 }
 

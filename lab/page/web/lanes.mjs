@@ -113,10 +113,12 @@ function bar({ value, from, to }, row, { x, breaks }, y, height) {
  * @typedef {{ at: number, text: string, kind: "fault" | "heal" | "step" }} Mark
  * @type {(frames: Frame[]) => Mark[]}
  */
-const faultsOf = (frames) => frames.flatMap(({ at, events = [] }) => {
+const faultsOf = (frames) => frames.flatMap(({ at, events = [], wounds }) => {
   const faults = events.filter((it) => it.fault);
   if (!faults.length) return [];
   if ((faults[0].fault ?? 0) < 0) return /** @type {Mark} */ ({ at, text: "✓ healed", kind: "heal" });
+  // A partition is made of many cuts.
+  if (wounds?.sides && faults.length > 1) return /** @type {Mark} */ ({ at, text: `✕ cut: ${wounds.sides.map(listed).join(" | ")}`, kind: "fault" });
   const [first, more] = [brief(faults[0].harm ?? faults[0].text), new Set(faults.map((it) => it.text)).size - 1];
   return /** @type {Mark} */ ({ at, text: `✕ ${first}${more ? ` and ${more} more` : ""}`, kind: "fault" });
 });

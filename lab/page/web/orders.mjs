@@ -32,7 +32,8 @@ function ordersOf(run, time) {
 /** @type {(orders: Order[], kind: string, isEnd?: boolean) => View} Its first orders, or if `isEnd` its last. */
 function row(orders, kind, isEnd) {
   const shown = isEnd ? orders.slice(-COMMON_MAX) : orders.slice(0, BRANCH_MAX);
-  const more = orders.length > shown.length && html`<li class="soft">+${orders.length - shown.length}</li>`;
+  const more = orders.length > shown.length && html`<li class="soft">+${orders.length - shown.length}${
+    orders.slice(BRANCH_MAX).some((it) => it.isLost) ? "" : " saved"}</li>`;
   return html`<ol class="orders">${isEnd && more}${shown.map(({ shop, at, number, isLost }) => html`
     <li class="order ${isLost ? "lost" : kind}"><span><b>#${number}</b> ${isLost ? "✕ lost" : clock(at)}</span><span class="shop">${shop}</span></li>`)}${!isEnd && more}</ol>`;
 }

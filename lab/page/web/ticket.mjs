@@ -48,7 +48,7 @@ export function TicketBox({ ticket, lab: { name, title } }) {
       <button onClick=${() => check(true)}>Show the cause</button></div>
     <div role="status" class="stack">${grade && html`<div class="callout ${grade.failure ? "bad" : "good"}">
       <b>${statusText(grade.failure ? { health: "bad", word: "Not solved" } : { health: "good", word: "Solved" })}</b>
-      ${grade.failure && html`<p>On a copy of the cluster: ${grade.failure}</p>`}
+      ${grade.failure && html`<p>On a copy of the cluster, this did not hold: ${grade.failure}</p>`}
       ${grade.harm.map((it) => html`<p><b class="unsure">Harm on the way: </b>${it}</p>`)}
       ${(!grade.failure || result.reveals) && html`<p><b>What had happened: </b>${grade.cause}</p>`}</div>`}
       ${ticket.hints.slice(0, hints).map((it) => html`<p class="callout"><b>Hint: </b>${it}</p>`)}</div></section>`;

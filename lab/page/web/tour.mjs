@@ -22,7 +22,9 @@ function stepsOf(run) {
   const { chapters = [], report, frames } = run;
   const rows = (report?.steps ?? []).filter((it) => it.line);
   return chapters.map(({ name, explain }, place) => {
-    const time = rows.findLast((it) => it.line < (chapters[place + 1]?.line ?? Infinity))?.until ?? 0;
+    // The orders of the last step are those of the report.
+    if (place === chapters.length - 1) return { name, explain, frame: frames.length - 1, time: frames[frames.length - 1].at };
+    const time = rows.findLast((it) => it.line < chapters[place + 1].line)?.until ?? 0;
     // The next step begins at the same time, in a frame of its own.
     const begun = frames.findIndex(({ at, events = [] }) => at >= time - ROUNDING && events.some((it) => it.fault || it.topic === "order"));
     const frame = Math.min(frameAt(run, time + ROUNDING), begun < 0 ? Infinity : begun - 1);

@@ -456,6 +456,8 @@ export interface Item {
   solution?: Act[];
   hints?: number;
   revealed?: boolean;
+  /** It came from a file, and this browser had another version. */
+  isSecond?: boolean;
   /** In milliseconds since 1970; 0 if it is not known. */
   changed: number;
 }

@@ -45,7 +45,7 @@ export function openWork(name, text) {
   if (typeof work === "string") return showError(`${name} cannot be opened: ${work}.`);
   const added = work.filter(addItem).length;
   closeDialog();
-  update({ view: "start", note: `Opened ${name}. ${added ? `New or further: ${plural(added, "item")}.` : "Nothing in it is new to this browser."}` });
+  update({ view: "start", note: `Opened ${name}. ${added ? `${plural(added, "piece")} of work ${added > 1 ? "were" : "was"} added or extended.` : "Nothing in it is new to this browser."}` });
 }
 
 /** @param {Event & { currentTarget: HTMLInputElement }} event */
@@ -58,10 +58,10 @@ const titleOf = ({ kind, name, title }) =>
   title ?? (kind === "ticket" ? ticketNamed(name) : kind === "lesson" ? data.labs.find((it) => it.name === name) : undefined)?.title ?? (name || "A new cluster");
 
 /** @type {(item: Item) => string} */
-function progressOf({ kind, acts, answers, deed, solution, changed }) {
+function progressOf({ kind, acts, answers, deed, solution, isSecond, changed }) {
   const done = kind === "lesson" ? plural(answers.length, "answer") : plural(acts.filter(isDone).length, "action");
   const day = changed > 0 && new Date(changed).toLocaleString("en-GB", { dateStyle: "medium", timeStyle: "short" });
-  return [kind === "draft" && "Built", solution && "Solved", done, kind === "lesson" && deed && "a task begun", day].filter(Boolean).join(" · ");
+  return [isSecond && "From a file", kind === "draft" && "Built", solution && "Solved", done, kind === "lesson" && deed && "a task begun", day].filter(Boolean).join(" · ");
 }
 
 /** @type {(item: Item) => View} */

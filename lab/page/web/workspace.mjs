@@ -1,6 +1,7 @@
 // The workspace of a lab: its tree, picture, list, side panel and time.
 
 /** @import { Draft, Question, Run, Scene, View } from "./types.js" */
+import { hasActed } from "./actions.mjs";
 import { AuditResult } from "./audit.mjs";
 import { canAct } from "./backend.mjs";
 import { Builder } from "./builder.mjs";
@@ -52,7 +53,7 @@ function About({ run: { lab } }) {
   return html`<section id="lab-about" aria-label="About the lab">
     <div class="row soft">${glyph(cluster ? "cluster" : "lab")}${cluster ? "Your own cluster" : "Lab"}
       ${lab.level && html`<span class="tag end">${lab.level}</span>`}</div>
-    <h2>${cluster ?? lab.title ?? lab.name}</h2><p class="soft">${hint}</p>
+    <h2>${cluster ?? lab.title ?? lab.name}</h2>${!hasActed() && html`<p class="soft">${hint}</p>`}
     ${assumed.length > 0 && html`<div id="assumed" class="callout unsure"><b>This cluster is partly assumed</b>
       ${assumed.map((it) => html`<p class="small">${withCode(it)}</p>`)}</div>`}</section>`;
 }
@@ -111,9 +112,10 @@ function Panels({ scene }) {
     : audit && html`<${AuditResult} audit=${audit} />`;
   // Only a failure takes room from the picture and the lists.
   const [verdict, isAside] = [run && hasVerdict && html`<${VerdictBanner} run=${run} />`, hasTree && !own && run?.report?.verdict !== "failed"];
+  const [wait, actions] = [html`<${Wait} key="wait" scene=${scene} time=${currentClientTime()} />`, canAct && html`<${Actions} key="actions" />`];
   const side = own || (hasTree && run && html`${isAside && verdict}
     ${run.ticket ? html`<${TicketBox} ticket=${run.ticket} lab=${run.lab} />` : html`<${About} run=${run} />`}
-    <${Now} scene=${scene} />${votesIf("aside")}<${Wait} scene=${scene} time=${currentClientTime()} />${canAct && html`<${Actions} />`}`);
+    <${Now} scene=${scene} />${votesIf("aside")}${hasActed() ? [actions, wait] : [wait, actions]}`);
   const kind = draft || audit ? "wide" : question ? "lesson" : "";
   const room = scene && list !== "story" ? roomAbove(scene, list, centre.height, [votes === "under", hasVerdict && !isAside]) : undefined;
   return html`<main id="workspace" class="${kind} ${list === "story" ? "staged" : ""}">

@@ -117,7 +117,10 @@ fn failures(entries: &[Entry], report: &RunReport) -> Vec<Line> {
         .iter()
         .filter(|it| it.verdict == Verdict::Failed);
     let steps = steps.map(|it| {
-        let say = format!("The step in {} fails: {}.", it.place(), it.text);
+        let say = match it.line {
+            0 => format!("This action fails: {}.", it.text),
+            _ => format!("The step in {} fails: {}.", it.place(), it.text),
+        };
         (it.until, say, it.detail.clone())
     });
     let broken = report.violations.iter().map(|it| {
