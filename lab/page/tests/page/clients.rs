@@ -32,8 +32,12 @@ fn added_clients_change_no_run_and_the_own_ones_have_the_outages_of_the_report()
     for lab in test_depth::sample(12, labs(&FILES).into_iter().chain(course::labs())) {
         let shown = play(&lab.text, json!([]));
         let seed = shown.report.seed;
+        // The page gets the text with its includes merged, and so reports other lines.
+        let lab = lab_file::check("the lab", lab.text.as_bytes()).lab.unwrap();
         let options = page::recording::sim_options(&lab, seed);
-        let plain = lab_player::play_in(&mut sim::open(lab, options).unwrap(), seed, &mut |_| {});
+        let mut session = sim::open(lab, options).unwrap();
+        session.world_mut().stop_while_idle();
+        let plain = lab_player::play_in(&mut session, seed, &mut |_| {});
         assert!(json!(shown.report) == json!(plain), "{}", plain.lab);
         for (workload, client) in plain.workloads.iter().zip(&shown.clients) {
             let drawn = outages(client, plain.elapsed.0);
