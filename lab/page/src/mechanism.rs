@@ -71,9 +71,15 @@ impl Heartbeats {
             (live.contains(peer) || is_hung(peer))
                 && (networks.rules().is_empty() || networks.exchange(me.into(), peer.into()))
         };
+        // Without a fault of the networks, all that live hear each other.
+        let suspects = match networks.rules().is_empty() {
+            true => world.plan.servers().difference(live),
+            false => world.plan.servers(),
+        };
         let expected = |me| {
             let snapshot = world.snapshot(me)?;
-            Some((me, snapshot.view?.1.intersection(snapshot.reachable)))
+            let peers = snapshot.view?.1.intersection(snapshot.reachable);
+            Some((me, peers.intersection(suspects)))
         };
         let pairs = live.iter().filter_map(expected);
         let pairs = pairs.flat_map(|(me, peers)| peers.iter().map(move |peer| (me, peer)));

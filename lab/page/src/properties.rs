@@ -14,6 +14,8 @@ use top::api::{Object, private};
 
 /// The values of one object, by the names of their properties.
 pub(crate) type Values = BTreeMap<&'static str, String>;
+/// Values by the label of their object. They are most of a recorder, whose copies share them.
+pub(crate) type ByObject = BTreeMap<String, Arc<Values>>;
 
 /// A tracker of the property values in the cluster database.
 #[derive(Clone, Debug, Default)]
@@ -21,13 +23,13 @@ pub(crate) struct Properties {
     hive: Option<Arc<Hive>>,
     /// The objects, by their keys in the database.
     objects: BTreeMap<String, Object>,
-    known: BTreeMap<String, Values>,
+    known: ByObject,
 }
 
 impl Properties {
     /// Returns the objects whose values have changed since the last call, labelled `cluster`, `node
     /// NAME`, `network NAME`, `group NAME` and `resource GROUP/NAME`.
-    pub(crate) fn changes(&mut self, world: &dyn Backend) -> BTreeMap<String, Values> {
+    pub(crate) fn changes(&mut self, world: &dyn Backend) -> ByObject {
         let plan = &world.plan;
         let current = authority(world).map(|it| Arc::clone(&it.hive));
         let hive = current.or_else(|| self.hive.clone());
@@ -59,9 +61,9 @@ impl Properties {
             hive: &hive,
             release: world.functional_level(),
         };
-        let changes: BTreeMap<String, Values> = due
+        let changes: ByObject = due
             .into_iter()
-            .map(|it| (label(plan, it), source.values(it)))
+            .map(|it| (label(plan, it), Arc::new(source.values(it))))
             .filter(|(label, values)| self.known.get(label) != Some(values))
             .collect();
         self.known.extend(changes.clone());

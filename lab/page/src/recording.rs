@@ -19,7 +19,7 @@ use crate::ask::{self, Ask};
 use crate::highlights::{self, Highlight};
 use crate::logged::{News, is_outdated};
 use crate::mechanism::{Polls, Wait};
-use crate::properties::{Properties, Values};
+use crate::properties::{ByObject, Properties};
 use crate::scene::{Changes, Scenery};
 use crate::task::Outcome;
 use crate::topology::{FormerRoles, Topology};
@@ -167,7 +167,7 @@ pub struct Frame {
     pub changes: Changes,
     /// The properties of each object whose values have changed.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    properties: BTreeMap<String, Values>,
+    properties: ByObject,
     /// Whether the frame ends with a question, whose step begins in the next frame at the same
     /// time.
     #[serde(skip)]

@@ -8,11 +8,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use base::{GroupId, NodeId, NodeSet, NodeStanding, ResourceId, ResourceState, SharedMap};
 use lab_backend::Backend;
-use lab_backend::observation::{NodeSeen, authority, really_on};
-use lab_backend::serving::{self, OutageReason};
+use lab_backend::observation::{NodeSeen, authority, has_failed, really_on};
 use lab_environment::RunState;
 use lab_file::model::GuestState;
 use middle::object::GroupRow;
+use top::rcm::ResourceParameters;
 use top::rcm::model::{GroupSettings, ResourceSettings};
 
 /// The inputs that all groups share.
@@ -27,15 +27,6 @@ struct Common {
     witness: Option<ResourceId>,
 }
 
-/// The state of a resource outside the nodes' tables.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-struct Actual {
-    on: NodeSet,
-    guest: Option<(GuestState, Option<NodeId>)>,
-    /// The nodes where it runs and serves no client: why, and whether its product has failed.
-    outages: Vec<(NodeId, OutageReason, bool)>,
-}
-
 /// The inputs of all groups, as of the last call of [`Self::stale_groups`].
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Inputs {
@@ -46,8 +37,11 @@ pub(crate) struct Inputs {
     table: SharedMap<GroupId, GroupRow>,
     /// The states of resources that each node reports.
     reported: Vec<SharedMap<ResourceId, ResourceState>>,
-    /// In the order of `resources`.
-    actual: Vec<Actual>,
+    /// The resources that really run: their nodes, and those of them on which they have failed.
+    running: Vec<(ResourceId, [NodeSet; 2])>,
+    /// The same of the disks and the witness, which run where they are held.
+    held: Vec<(ResourceId, [NodeSet; 2])>,
+    guests: Vec<(ResourceId, GuestState)>,
 }
 
 impl Inputs {
@@ -87,18 +81,51 @@ impl Inputs {
     }
 
     fn changed_outside(&mut self, world: &dyn Backend) -> Vec<GroupId> {
-        let (resources, mut changed) = (&world.plan.model.resources, Vec::new());
-        self.actual.resize_with(resources.len(), Actual::default);
-        for ((id, settings), before) in resources.iter().zip(&mut self.actual) {
-            let now = Actual::of(world, *id);
-            // The scene of an availability group also has the state of each replica.
-            if *before != now || world.outside.products().availability_group(*id).is_some() {
-                changed.push(settings.group);
-                *before = now;
-            }
-        }
-        changed
+        let (resources, products) = (&world.plan.model.resources, world.outside.products());
+        let with_failures = |(id, nodes): (ResourceId, NodeSet)| {
+            let failed = nodes.iter().filter(|node| has_failed(world, *node, id));
+            (id, [nodes, failed.collect()])
+        };
+        let running = world.outside.running().map(with_failures);
+        let mut changed = replace(&mut self.running, running.collect());
+        let held = resources.iter().filter(|(_, it)| is_held(&it.parameters));
+        let held = held.map(|(id, _)| with_failures((*id, really_on(world, *id))));
+        changed.extend(replace(&mut self.held, held.collect()));
+        let guests = products.guests().map(|(id, it)| (id, it.state()));
+        changed.extend(replace(&mut self.guests, guests.collect()));
+        // The scene of an availability group also has the state of each replica.
+        changed.extend(products.availability_groups().map(|(id, _)| id));
+        let groups = changed.iter().filter_map(|it| resources.get(it));
+        groups.map(|it| it.group).collect()
     }
+}
+
+/// Replaces a list that is sorted by resource; returns the resources whose entries differ.
+fn replace<T: PartialEq>(
+    known: &mut Vec<(ResourceId, T)>,
+    present: Vec<(ResourceId, T)>,
+) -> Vec<ResourceId> {
+    let before = std::mem::replace(known, present);
+    if before == *known {
+        return Vec::new();
+    }
+    let is_in = |list: &[(ResourceId, T)], entry: &(ResourceId, T)| {
+        let place = list.binary_search_by_key(&entry.0, |(id, _)| *id);
+        place.is_ok_and(|place| list[place] == *entry)
+    };
+    let gone = before.iter().filter(|it| !is_in(known, it));
+    let new = known.iter().filter(|it| !is_in(&before, it));
+    gone.chain(new).map(|(id, _)| *id).collect()
+}
+
+/// Returns whether a resource runs where a disk or the witness share is held.
+fn is_held(parameters: &ResourceParameters) -> bool {
+    matches!(
+        parameters,
+        ResourceParameters::PhysicalDisk { .. }
+            | ResourceParameters::FileShareWitness
+            | ResourceParameters::CloudWitness
+    )
 }
 
 impl Common {
@@ -111,20 +138,6 @@ impl Common {
             members: authority(world).and_then(|it| Some(it.view?.1)),
             witness: world.plan.witness_resource,
         }
-    }
-}
-
-impl Actual {
-    fn of(world: &dyn Backend, resource: ResourceId) -> Self {
-        let (on, products) = (really_on(world, resource), world.outside.products());
-        let guest = products.guest(resource).map(|it| (it.state(), it.host()));
-        let hosts = guest.and_then(|it| it.1).map_or(on, |host| on.with(host));
-        let outage = |node| {
-            let why = serving::resource(world, node, resource).err()?;
-            Some((node, why, products.is_failing(node, resource)))
-        };
-        let outages = hosts.iter().filter_map(outage).collect();
-        Self { on, guest, outages }
     }
 }
 

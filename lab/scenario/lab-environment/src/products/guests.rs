@@ -51,6 +51,10 @@ impl Guests {
         self.all.get(&id)
     }
 
+    pub(super) fn iter(&self) -> impl Iterator<Item = (ResourceId, &Guest)> {
+        self.all.iter().map(|(id, it)| (*id, it))
+    }
+
     /// Returns a guest for modification, and marks it for the next update.
     pub(super) fn change(&mut self, id: ResourceId) -> Option<&mut Guest> {
         let guest = self.all.get_mut(&id)?;

@@ -153,6 +153,11 @@ impl Products {
         self.guests.get(resource)
     }
 
+    /// Returns all guests, in the order of their resources.
+    pub fn guests(&self) -> impl Iterator<Item = (ResourceId, &Guest)> {
+        self.guests.iter()
+    }
+
     /// Returns the load balancers.
     #[must_use]
     pub fn balancers(&self) -> &Balancers {
