@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
+use std::time::Duration;
 
 use base::{NodeId, NodeSet};
 use rustix::io::Errno;
@@ -60,6 +61,12 @@ impl Coordinator {
     #[must_use]
     pub fn has_failed(&self) -> bool {
         self.has_failed
+    }
+
+    /// Makes the unsynced writes to files that were last written `age` ago safe from the loss of
+    /// their node, whose cache would have written them back.
+    pub fn write_back(&mut self, age: Duration) {
+        self.unsynced.write_back(age);
     }
 
     /// Records that these nodes have lost power. Their unsynced writes are rolled back when the

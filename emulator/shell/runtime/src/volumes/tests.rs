@@ -249,6 +249,8 @@ fn a_power_loss_takes_the_writes_that_neither_a_sync_nor_another_node_has_made_d
         ("sync", "new data+", true),
         ("read by another node", "new data+", false),
         ("clean stop", "new data+", false),
+        ("written back", "new data+", true),
+        ("too young to be written back", "old data", true),
     ] {
         let (bench, [mut other, mut writer]) = Bench::new();
         writer.write(FILE, None, b"old data").unwrap();
@@ -258,6 +260,8 @@ fn a_power_loss_takes_the_writes_that_neither_a_sync_nor_another_node_has_made_d
         writer.write(FILE, None, b"+").unwrap();
         match case {
             "sync" => writer.sync(FILE).unwrap(),
+            "written back" => bench.served.lock().0.write_back(Duration::ZERO),
+            "too young to be written back" => bench.served.lock().0.write_back(Duration::MAX),
             "read by another node" => drop(other.ask(&read).unwrap()),
             _ => {}
         }

@@ -7,6 +7,7 @@
 
 use std::collections::BTreeMap;
 use std::io;
+use std::time::{Duration, Instant};
 
 use base::{NodeId, NodeSet};
 
@@ -20,6 +21,8 @@ const FILES_MAX: usize = 65_536;
 #[derive(Debug)]
 struct Cached {
     writer: NodeId,
+    /// When it was last written or synced.
+    changed: Instant,
     /// Its length before the unsynced writes; absent if there are none.
     length: Option<u64>,
     /// The overwritten data, by offset, oldest first. A member syncs after 1,024 writes.
@@ -51,6 +54,7 @@ impl Unsynced {
         let own = self.files.remove(file).filter(|it| it.writer == node);
         let synced = Cached {
             writer: node,
+            changed: Instant::now(),
             length: None,
             overwritten: Vec::new(),
         };
@@ -59,7 +63,7 @@ impl Unsynced {
             FileRequest::Write { offset, data, .. } => {
                 let mut cached = own.unwrap_or(synced);
                 let length = cached.length.map_or_else(|| store.length(*file), Ok)?;
-                cached.length = Some(length);
+                (cached.length, cached.changed) = (Some(length), Instant::now());
                 if let Some(offset) = offset.filter(|it| *it < length) {
                     cached
                         .overwritten
@@ -75,6 +79,14 @@ impl Unsynced {
         }
         self.files.extend(cached.map(|it| (*file, it)));
         Ok(())
+    }
+
+    /// Discards the undo data of the files that were last written `age` ago.
+    pub(super) fn write_back(&mut self, age: Duration) {
+        let old = self.files.values_mut();
+        for cached in old.filter(|it| it.changed.elapsed() >= age) {
+            (cached.length, cached.overwritten) = (None, Vec::new());
+        }
     }
 
     /// Rolls back the unsynced writes of a node. Returns whether the node was the last user of a

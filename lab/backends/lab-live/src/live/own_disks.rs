@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::time::{Duration, SystemTime};
+use std::time::SystemTime;
 
 use base::Timestamp;
 use lab_backend::{LostFile, OwnFiles, PowerLoss};
@@ -10,17 +10,14 @@ use lab_plan::Plan;
 
 use super::Live;
 use crate::ledger::Ledger;
-use crate::mounts::OwnDiskOptions;
 use crate::mounts::own::{self, FileState, OwnDisk};
+use crate::mounts::{OwnDiskOptions, write_back};
 use crate::{LabError, LabFolder, binds};
 
 /// Files here are taken for logs and settings, and not for data.
 const NOT_DATA: [&str; 2] = ["/var/log", "/etc"];
 /// Every HotSpot JVM keeps counters in a folder with this prefix, and never reads them again.
 const JVM_COUNTERS: &str = "hsperfdata_";
-/// The age at which Linux writes dirty data back by default (`vm.dirty_expire_centisecs`). This
-/// computer's kernel may have another, and does not know the speed of the lab's clock.
-const WRITE_BACK: Duration = Duration::from_secs(30);
 /// The most lost files that are recorded.
 const LOST_MAX: usize = 10_000;
 
@@ -125,7 +122,7 @@ impl Live {
         let mut written = Ok(());
         if !shuts_down && !self.state.plan.programs.has_drill {
             let now = self.clock.mono();
-            let is_old = |changed| now.since(self.time_of(changed)) >= WRITE_BACK;
+            let is_old = |changed| now.since(self.time_of(changed)) >= write_back::AGE;
             written = self.own_disks.disks[station].write_back(is_old);
         }
         if let Err(error) = self.own_disks.disks[station]

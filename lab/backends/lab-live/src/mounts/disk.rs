@@ -3,6 +3,7 @@
 
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 use base::{NodeId, NodeSet};
 use lab_plan::Plan;
@@ -10,7 +11,7 @@ use parking_lot::Mutex;
 use runtime::Clock;
 
 use super::recorder::Recorder;
-use super::{Formatted, MountPoint, is_root, volume_name};
+use super::{Formatted, MountPoint, is_root, volume_name, write_back};
 use crate::LabFolder;
 use crate::live::disk_file;
 
@@ -31,6 +32,8 @@ pub(super) struct Disk {
     /// The recorder of the disk's writes; present if the lab tests crash states.
     pub(super) recorder: Option<Recorder>,
     pub(super) formatted: Formatted,
+    /// The age in real time at which files are written back; never in a lab with a drill.
+    pub(super) write_back: Option<Duration>,
     /// The node that mounted the disk last, and whether that node has unsynced writes to lose.
     pub(super) mount: Mutex<Option<(NodeId, bool)>>,
     /// For a shared volume: the nodes that have lost power since the volume's coordinator node last
@@ -55,6 +58,7 @@ impl Disk {
             image_name: format!("{}.img", lun.replace('/', ".")),
             recorder: is_recorded.then(|| Recorder::new(file.clone(), stem.clone(), clock)),
             formatted: Formatted::of(&stem),
+            write_back: (!plan.programs.has_drill).then(|| clock.real(write_back::AGE)),
             file,
             stem,
             path: path.into(),

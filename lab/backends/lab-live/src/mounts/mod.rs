@@ -16,6 +16,7 @@ mod replay;
 mod service;
 mod states;
 mod system;
+pub(crate) mod write_back;
 
 use std::fs::{self, File};
 use std::io;

@@ -11,7 +11,7 @@ use durable::seal::{self, Damage, Seal};
 use lab_plan::{Machine, Plan};
 
 use super::system::{self, Mounted, OwnDiskOptions};
-use super::{Formatted, MountPoint, changes, image};
+use super::{Formatted, MountPoint, changes, image, write_back};
 use crate::binds::Bind;
 use crate::ledger::Ledger;
 use crate::{LabError, LabFolder};
@@ -180,11 +180,7 @@ impl OwnDisk {
     /// Writes out the files whose time of change `is_old`.
     pub(crate) fn write_back(&self, is_old: impl Fn(SystemTime) -> bool) -> io::Result<()> {
         for (point, _) in self.points.iter().take(self.mounted.len()) {
-            for (path, metadata) in changes::leaves(&point.directory) {
-                if metadata.is_file() && changes::change_time(&metadata).is_some_and(&is_old) {
-                    File::open(point.directory.join(path))?.sync_all()?;
-                }
-            }
+            write_back::sync(&point.directory, &is_old)?;
         }
         Ok(())
     }

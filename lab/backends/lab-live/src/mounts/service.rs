@@ -273,7 +273,7 @@ impl Service {
         if is_new {
             system::format(&point.loop_file, owner, &self.lab)?;
         }
-        let mounted = Mounted::new(point, &self.lab)?;
+        let mounted = Mounted::new(point, slot.disk.write_back, &self.lab)?;
         if is_new {
             mounted.initialize(owner.is_some())?;
             slot.disk.formatted.set()?;
@@ -316,7 +316,11 @@ impl Slot {
         call: &Call,
     ) -> Option<Reply> {
         let disk = &self.disk;
-        coordinator.note_power_loss(std::mem::take(&mut *disk.powered_off.lock()));
+        let powered_off = std::mem::take(&mut *disk.powered_off.lock());
+        if let Some(age) = disk.write_back.filter(|_| !powered_off.is_empty()) {
+            coordinator.write_back(age);
+        }
+        coordinator.note_power_loss(powered_off);
         let reply = coordinator.serve(members, call);
         disk.note_writes(self.id, coordinator.has_writes_of(self.id));
         disk.has_dropped_cache

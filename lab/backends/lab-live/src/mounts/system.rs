@@ -24,14 +24,11 @@ use rustix::mount::{
 };
 
 use super::MountPoint;
+use super::write_back::WriteBack;
 use crate::Backend;
 
 const FUSE: &str = "/dev/fuse";
 const LOOP_CONTROL: &str = "/dev/loop-control";
-/// Mount options that expose a missing sync. By default ext4 writes a file's data when the file
-/// replaces another by rename or truncation, and commits its journal every 5 s (ext4(5)). Programs
-/// must not rely on either, so these options turn off the first and delay the second.
-const STRICT: &str = ",noauto_da_alloc,commit=600";
 /// How long `fuse2fs` may take to mount, and to write out its cache at the end.
 const FUSE2FS_TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -238,6 +235,16 @@ fn mount_ext4(file: &Path, directory: &Path, options: &str, lab: &str) -> io::Re
     )
 }
 
+/// Returns the mount options that expose a missing sync. By default ext4 writes a file's data when
+/// the file replaces another by rename or truncation, and commits its journal every 5 s (ext4(5)).
+/// Programs must not rely on either, so the first is turned off, and in a drill the second delayed.
+fn strict(is_drilled: bool) -> &'static str {
+    match is_drilled {
+        true => ",noauto_da_alloc,commit=600",
+        false => ",noauto_da_alloc",
+    }
+}
+
 /// The choices for mounting a machine's own disk.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct OwnDiskOptions {
@@ -253,18 +260,26 @@ pub(super) struct Mounted {
     directory: PathBuf,
     is_attached: bool,
     fuse2fs: Option<Child>,
+    write_back: Option<WriteBack>,
 }
 
 impl Mounted {
-    /// Mounts a disk. Root mounts it with the options [`STRICT`].
-    pub(super) fn new(point: &MountPoint, lab: &str) -> io::Result<Self> {
+    /// Mounts a clustered disk. Its files are written back at the age `write_back`, which a lab
+    /// with a drill does not have.
+    pub(super) fn new(
+        point: &MountPoint,
+        write_back: Option<Duration>,
+        lab: &str,
+    ) -> io::Result<Self> {
         let mut mounted = Self {
             directory: point.directory.clone(),
             is_attached: false,
             fuse2fs: None,
+            write_back: None,
         };
         if is_root() {
-            mount_ext4(&point.loop_file, &point.directory, STRICT, lab)?;
+            let options = strict(write_back.is_none());
+            mount_ext4(&point.loop_file, &point.directory, options, lab)?;
             mounted.is_attached = true;
         } else {
             mounted.start_fuse2fs(&point.loop_file, lab)?;
@@ -272,6 +287,8 @@ impl Mounted {
         // The loop device keeps the FUSE file open, so the file's mount can go. Detach it, because
         // tools such as `df` would hang on that mount while the node is frozen.
         detach(&point.loop_file)?;
+        let start = |age| WriteBack::start(point.directory.clone(), age);
+        mounted.write_back = write_back.map(start).transpose()?;
         Ok(mounted)
     }
 
@@ -282,11 +299,7 @@ impl Mounted {
         lab: &str,
     ) -> io::Result<Self> {
         let barrier = if options.is_kept { "" } else { ",nobarrier" };
-        let journal = match options.is_drilled {
-            true => STRICT,
-            false => ",noauto_da_alloc",
-        };
-        let options = format!("{barrier}{journal}");
+        let options = format!("{barrier}{}", strict(options.is_drilled));
         Self::in_kernel(&point.loop_file, &point.directory, &options, lab)
     }
 
@@ -308,6 +321,7 @@ impl Mounted {
             directory: directory.to_owned(),
             is_attached: true,
             fuse2fs: None,
+            write_back: None,
         })
     }
 
@@ -341,6 +355,7 @@ impl Mounted {
 
     /// Writes out what is cached, and unmounts. Files that are still open do not prevent that.
     pub(super) fn unmount(mut self) -> io::Result<()> {
+        self.write_back = None;
         let root = File::open(&self.directory)?;
         rustix::fs::syncfs(&root)?;
         // The fsync of the root directory is what makes fuse2fs write out its cache.
