@@ -52,6 +52,8 @@ pub struct Options {
 pub(crate) struct Shared {
     pub(crate) options: Options,
     scripts: Mutex<EntryScripts>,
+    /// Whether Offline waits for a program for as long as the node does.
+    pub(crate) is_patient: AtomicBool,
     instances: Mutex<BTreeMap<ResourceId, Opened>>,
     watched: Mutex<Watched>,
     /// The monitor process of the host's resource DLL. There is at most one, because a DLL resource
@@ -70,6 +72,7 @@ pub fn run(options: Options) -> io::Result<()> {
     let shared = Arc::new(Shared {
         options,
         scripts: Mutex::default(),
+        is_patient: AtomicBool::new(false),
         instances: Mutex::default(),
         watched: Mutex::default(),
         monitor: Mutex::default(),
@@ -285,6 +288,7 @@ impl Shared {
             FromLab::Hang(resource) => tell(resource, Work::Hang),
             FromLab::Recover(resource) => tell(resource, Work::Recover),
             FromLab::RemoveShare(resource) => tell(resource, Work::RemoveShare),
+            FromLab::Stopping => self.is_patient.store(true, Ordering::Relaxed),
             FromLab::Name { resource, report } => {
                 // All hosts of the node receive the report; only the host that has the resource
                 // acts.

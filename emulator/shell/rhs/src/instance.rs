@@ -6,6 +6,7 @@
 mod failures;
 mod health;
 mod held;
+mod offline;
 mod talking;
 
 use std::borrow::Cow;
@@ -15,7 +16,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, Sender};
 use std::time::{Duration, Instant};
 
-use base::migration::PREPARE_OFFLINE;
 use base::{CallId, EntryName, HeldCalls, ResourceId, code};
 use top::rcm::{
     EntryPoint, EntryResult, HostReport, ResourceParameters, ResourceSpec, VirtualServer,
@@ -104,6 +104,8 @@ pub(crate) struct Instance {
     awaited: Option<u64>,
     /// Whether the lab's model of the resource is still starting; each probe then queries it again.
     is_starting: bool,
+    /// Whether Offline is pending until the program has exited.
+    is_ending: bool,
 }
 
 impl Instance {
@@ -143,6 +145,7 @@ impl Instance {
             probes: 0,
             awaited: None,
             is_starting: false,
+            is_ending: false,
         })
     }
 
@@ -157,6 +160,7 @@ impl Instance {
                         return self.await_answers(inbox);
                     }
                 }
+                Work::Ended(run) if run == self.runs && self.is_ending => self.finish_offline(),
                 Work::Ended(run) if run == self.runs => {
                     self.report_exit();
                     self.lose_plug_in();
@@ -364,35 +368,6 @@ impl Instance {
         )
     }
 
-    /// Asks the program to exit before killing it. If that is slow, Offline returns pending.
-    fn offline(&mut self, call: CallId) {
-        if let failed @ EntryResult::Failure { .. } = self.run_script("Offline") {
-            return self.shared.returned(call, self.resource, failed);
-        }
-        if self.is_machine() {
-            // If this control code fails, the virtual machine is turned off, and the resource still
-            // goes offline.
-            let _unheard = self
-                .hold
-                .control(PREPARE_OFFLINE, Vec::new(), &self.spec.parameters);
-        }
-        let asked = self.program.as_ref().map(|it| it.ask_to_end(PENDING_FROM));
-        if asked == Some(false) {
-            let pending = EntryResult::Pending;
-            self.shared.returned(call, self.resource, pending);
-            if let Some(program) = &self.program {
-                program.wait(TIMEOUT);
-            }
-            let result = self.terminate();
-            self.shared.save(self.resource);
-            self.shared.finished(self.resource, result);
-        } else {
-            let result = self.terminate();
-            self.shared.save(self.resource);
-            self.shared.returned(call, self.resource, result);
-        }
-    }
-
     /// Injects a failure: kills the resource's program, if any, and fails its health checks.
     fn fail(&mut self) {
         self.broken = true;
@@ -404,7 +379,7 @@ impl Instance {
 
     /// Ends the resource at once. Fails if its address or name stays on an adapter.
     fn terminate(&mut self) -> EntryResult {
-        (self.awaited, self.is_starting) = (None, false);
+        (self.awaited, self.is_starting, self.is_ending) = (None, false, false);
         for program in self
             .program
             .take()

@@ -105,6 +105,9 @@ pub enum FromLab {
         /// The report that the host passes on to its node.
         report: NameReport,
     },
+    /// The lab is about to be stopped with its data. From now on Offline gives a program its
+    /// PendingTimeout to exit.
+    Stopping,
 }
 
 wire::codec!(enum ToLab {
@@ -126,6 +129,7 @@ wire::codec!(enum FromLab {
     5 = RemoveShare(resource),
     6 = Controlled(output),
     7 = Recover(resource),
+    8 = Stopping,
 });
 
 /// One resource's connection to the lab. Without a lab every request succeeds.

@@ -30,6 +30,8 @@ pub enum Request {
     OwnDiskFails(bool),
     /// Kills the node's resource hosts and their child processes.
     EndHosts,
+    /// Passes [`node::Event::Vacate`] to the node.
+    Vacate,
     /// Asks for the number of telemetry records sent to the node's standard output.
     CountReports,
     /// Sets whether the cluster service hangs. Its drivers keep running during a hang.
@@ -77,6 +79,7 @@ wire::codec!(enum Request {
     4 = CountReports,
     5 = Hang(hung),
     6 = Faults(scripts),
+    7 = Vacate,
 });
 wire::codec!(enum DiskCondition {
     0 = Unreachable,

@@ -246,6 +246,10 @@ impl Driver {
                 self.deliver(Event::Faults(scripts));
                 let _gone = answer.send(Answer::Done);
             }
+            Input::Asked(Request::Vacate, answer) => {
+                self.take(Input::Event(Event::Vacate))?;
+                let _gone = answer.send(Answer::Done);
+            }
             Input::Asked(Request::EndHosts, answer) => {
                 self.hosts.end_all();
                 let _gone = answer.send(Answer::Done);

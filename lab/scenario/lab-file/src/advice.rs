@@ -60,7 +60,7 @@ impl Checked {
 }
 
 /// Returns the keys for the user's own software that the lab sets and the backend ignores.
-fn ignored_software(lab: &Lab, backend: BackendKind) -> [Option<String>; 20] {
+fn ignored_software(lab: &Lab, backend: BackendKind) -> [Option<String>; 21] {
     let (no_containers, no_programs) =
         (backend != BackendKind::Docker, backend == BackendKind::Sim);
     let node = |has: fn(&Software) -> bool| lab.nodes.iter().any(|it| has(&it.software));
@@ -71,6 +71,7 @@ fn ignored_software(lab: &Lab, backend: BackendKind) -> [Option<String>; 20] {
     let has_ports =
         node(|it| !it.ports.is_empty()) || lab.cluster.groups.iter().any(|it| !it.ports.is_empty());
     let restarts = |it: &Software| it.boot.restart != crate::model::RestartWhen::Never;
+    let has_grace = |it: &Software| it.stop_grace_period.is_some();
     let has_mount = resources.any(|it| it.mount.is_some());
     let keys = [
         (
@@ -113,6 +114,7 @@ fn ignored_software(lab: &Lab, backend: BackendKind) -> [Option<String>; 20] {
         ("egress", no_containers && node(|it| it.egress)),
         ("aliases", no_programs && node(|it| !it.aliases.is_empty())),
         ("restart-policy", no_programs && node(restarts)),
+        ("stop-grace-period", no_programs && node(has_grace)),
         ("mount", no_programs && has_mount),
         ("env", no_programs && has_env),
         ("user", no_programs && has_user),

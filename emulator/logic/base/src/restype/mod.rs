@@ -170,6 +170,12 @@ impl ResourceKind {
     pub fn is_script(self) -> bool {
         matches!(self.runner(), Runner::Script { .. })
     }
+
+    /// Returns whether it runs a user's application, service or script.
+    #[must_use]
+    pub fn is_generic(self) -> bool {
+        self.descriptor().property(Hosted::ENVIRONMENT).is_some()
+    }
 }
 
 impl Descriptor {

@@ -407,6 +407,12 @@ impl Node {
         }
     }
 
+    pub(super) fn vacate(&mut self) {
+        if self.middle.ready {
+            top!(self, rcm, handle, rcm::Input::Vacate);
+        }
+    }
+
     fn locked(&mut self, ticket: Ticket) {
         match ticket {
             Ticket::Votes | Ticket::HandOver => {

@@ -165,6 +165,7 @@ impl Node {
             }
             Event::Faults(scripts) => top!(self, rcm, handle, rcm::Input::Faults(scripts)),
             Event::Stop => self.stop(),
+            Event::Vacate => self.vacate(),
         }
     }
 

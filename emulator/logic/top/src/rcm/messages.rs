@@ -242,6 +242,8 @@ pub enum Input {
     /// From the node: stop the service gracefully. Groups move away, or go offline if no node can
     /// take them. Answered by `Stopped`.
     Stop,
+    /// From the node: like `Stop`, but `Stopped` waits for a `Stop`.
+    Vacate,
     /// From netft: an interface of this node went up or down, which affects IP Address resources.
     Interface { network: NetworkId, up: bool },
 }

@@ -231,6 +231,7 @@ impl Manager for Rcm {
             Input::Closed => supervisor.view_closed(turn),
             Input::Done { ticket, result } => supervisor.proposal_done(turn, ticket, result.err()),
             Input::Stop => supervisor.stop(turn),
+            Input::Vacate => supervisor.vacate(turn),
             Input::Locked { ticket } => admin.locked(turn, supervisor, ticket),
             Input::Command { request, command } => {
                 admin.command(turn, supervisor, request, command)

@@ -25,6 +25,8 @@ enum State {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Shutdown {
     state: State,
+    /// Whether the node stays a member after its groups have gone, until it is told to stop.
+    stays: bool,
     /// Members that have handed a group over in this view because their service stops.
     members: NodeSet,
 }
@@ -46,12 +48,19 @@ impl Shutdown {
 }
 
 impl Supervisor {
-    /// Begins a graceful stop: sends all groups away.
+    /// Begins a graceful stop, or lets one end that [`Self::vacate`] has begun.
     pub(crate) fn stop(&mut self, turn: &mut Turn<'_, '_>) {
+        self.vacate(turn);
+        self.groups.shutdown.stays = false;
+    }
+
+    /// Sends all groups away, as the first half of a graceful stop.
+    pub(crate) fn vacate(&mut self, turn: &mut Turn<'_, '_>) {
         if self.groups.is_stopping() {
             return;
         }
         self.groups.shutdown.state = State::Stopping;
+        self.groups.shutdown.stays = true;
         let limit = turn.model.cluster.shutdown_timeout;
         let at = limit.map(|limit| turn.now() + limit);
         turn.deadlines.set(NodeTimer::Stop, at);
@@ -65,7 +74,7 @@ impl Supervisor {
 
     /// Ends the stop once every group has left, or is offline and cannot be handed over.
     pub(crate) fn stop_if_done(&mut self, turn: &mut Turn<'_, '_>) {
-        if self.groups.shutdown.state != State::Stopping {
+        if self.groups.shutdown.state != State::Stopping || self.groups.shutdown.stays {
             return;
         }
         let done = self.groups.records.iter().all(|(id, group)| {

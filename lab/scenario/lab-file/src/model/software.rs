@@ -31,6 +31,8 @@ pub struct Software {
     pub shared_memory: Option<u64>,
     /// What it runs whenever it gets power.
     pub boot: Boot,
+    /// How long its main command may take to end at a shutdown; absent: the backend's default.
+    pub stop_grace_period: Option<Duration>,
     /// The absolute paths of directories that lose unsynced writes at a power-off.
     pub own_disk: Vec<PathBuf>,
     /// The directories of its container that are in memory, each with its mount options.

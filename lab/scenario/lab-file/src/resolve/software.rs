@@ -38,6 +38,8 @@ pub(super) fn of_machine(
             .as_ref()
             .map(|it| it.value.0)
             .or(software.shared_memory);
+        let grace = layer.stop_grace_period.as_ref().map(|it| it.value);
+        software.stop_grace_period = grace.or(software.stop_grace_period);
         let user = layer.user.as_ref().map(|it| it.value.0.clone());
         software.user = user.or(software.user);
         add_binds(&mut software.binds, layer, decoder);

@@ -150,6 +150,8 @@ record! {
         optional egress: At<bool>,
         /// When its `cmd` or its image's command is started again; default `no`.
         optional restart_policy: At<RestartWhen>,
+        /// How long its command may take to end after its stop signal; default 10 s.
+        optional stop_grace_period: At<Duration>,
         /// Directories that start empty and lose unsynced writes at a power-off, such as
         /// `/var/lib/etcd`. Needs root. Added to those of the profile.
         optional own_disk: OneOrMany<At<Text>>,

@@ -155,6 +155,16 @@ impl Session {
         Ok(self.await_reply(request))
     }
 
+    /// Sends a command once a member accepts calls, and waits for the reply.
+    ///
+    /// # Errors
+    /// No node can be asked.
+    pub fn ask(&mut self, command: AdminCommand) -> Result<Told, Unfit> {
+        self.await_member();
+        let request = self.request(command)?;
+        Ok(self.await_reply(request))
+    }
+
     /// Sends a command to the active member with the lowest node number.
     ///
     /// # Errors

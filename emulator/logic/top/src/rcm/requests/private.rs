@@ -65,8 +65,29 @@ pub(crate) fn validate_private(
             let (key, name) = (private_key(object), property.name.to_owned());
             Ok(vec![Change::Hive(HiveChange::Unset { key, name })])
         }
+        (None, value) if is_of_program(turn, object, name) => {
+            let (key, name) = (private_key(object), name.to_owned());
+            Ok(vec![Change::Hive(match value.cloned() {
+                Some(value) => HiveChange::Set { key, name, value },
+                None => HiveChange::Unset { key, name },
+            })])
+        }
         (None, value) => validate_named(turn, object, (name, value), create),
     }
+}
+
+/// Returns whether this is one of our own properties for running and checking the program of a
+/// generic resource. Windows lists none of them, but the update of a kept lab sets them.
+fn is_of_program(turn: &Turn<'_, '_>, object: &Object, name: &str) -> bool {
+    let Object::Resource { resource } = object else {
+        return false;
+    };
+    let kind = turn.model.resources.get(resource).map(|it| it.kind());
+    let mut declared = kind
+        .filter(|it| it.is_generic())
+        .into_iter()
+        .flat_map(|it| it.descriptor().properties);
+    declared.any(|it| it.name == name && it.starts && !it.listed)
 }
 
 /// Works like [`validate_private`], for a user-defined property, which the resource type does not
