@@ -35,6 +35,27 @@ pub enum LabError {
     /// A file of a snapshot is damaged.
     #[error("{}, so nothing was restored. {}, or restore another snapshot", .0, .0.repair())]
     DamagedSnapshot(Damage),
+    /// Another command has the lock of a kept lab.
+    #[error(
+        "another command is stopping, starting, updating, saving or restoring this lab; \
+         try again when it has ended"
+    )]
+    Busy,
+    /// The selected container engine is not the one that has the lab's containers.
+    #[error(
+        "the containers of this lab are in the engine at {own}, and the one at {selected} is \
+         selected; run the command with DOCKER_HOST=unix://{own}. If the lab's engine is gone \
+         for good, delete {record}",
+        own = own.display(), selected = selected.display(), record = record.display()
+    )]
+    OtherEngine {
+        /// The socket of the lab's engine.
+        own: PathBuf,
+        /// The socket of the selected one.
+        selected: PathBuf,
+        /// The file that names the lab's engine.
+        record: PathBuf,
+    },
     /// A process of the lab cannot be started.
     #[error("{what} cannot be started: {why}")]
     Process {

@@ -60,7 +60,7 @@ impl LabFolder {
 
     /// Returns the folder with the scripts of a built-in lab.
     pub(crate) fn scripts(&self) -> PathBuf {
-        self.path().join("scripts")
+        self.path().join(crate::kept::SCRIPTS)
     }
 
     /// Closes the lab's folder and the state folders around it to other users, whoever has made

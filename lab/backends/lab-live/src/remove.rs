@@ -21,7 +21,7 @@ use crate::{LabError, LabFolder, Uid, cgroup, docker, ledger};
 /// array.
 pub fn remove(folder: &LabFolder) -> Result<(), LabError> {
     if ledger::has_containers(&folder.ledger()) {
-        docker::remove(folder.uid())?;
+        docker::remove(folder)?;
     }
     end_processes(folder)?;
     let released = crate::external::release(folder);
@@ -44,7 +44,7 @@ pub(crate) fn end(folder: &LabFolder) -> Result<(), LabError> {
 /// Ends everything of a lab but its data, and records a kept lab as stopped. It is idempotent.
 pub(crate) fn halt(folder: &LabFolder) -> Result<(), LabError> {
     if ledger::has_containers(&folder.ledger()) {
-        match docker::halt(folder.uid()) {
+        match docker::halt(folder) {
             // The engine may end first when this computer shuts down, and its containers with it.
             Ok(()) | Err(LabError::NoEngine(_)) => {}
             Err(error) => return Err(error),
@@ -175,7 +175,7 @@ fn collect_below(root: &Path, collected: &mut Collected) {
             // The lab has finished taking itself down meanwhile.
             continue;
         }
-        let containers = has_containers.then(|| docker::remove(folder.uid()));
+        let containers = has_containers.then(|| docker::remove(&folder));
         let gone = containers.unwrap_or(Ok(())).and_then(|()| remove(&folder));
         labs.push(Removed {
             uid: folder.uid().clone(),

@@ -50,6 +50,23 @@ pub fn missing(plan: &Plan, backend: Backend, ours: &Path, folder: &Path) -> Vec
     missing.into_iter().collect()
 }
 
+/// Fails unless a backend can run a lab, and nothing is [`missing`].
+pub(crate) fn check(
+    plan: &Plan,
+    backend: Backend,
+    ours: &Path,
+    folder: &Path,
+) -> Result<(), crate::LabError> {
+    if let Some(what) = plan.only_simulated {
+        let backend = backend.label();
+        return Err(crate::LabError::NotHere { backend, what });
+    }
+    match missing(plan, backend, ours, folder) {
+        lines if lines.is_empty() => Ok(()),
+        lines => Err(crate::LabError::Missing(lines.join("\n"))),
+    }
+}
+
 /// Finds a program on the PATH, or in the `sbin` directories, which an ordinary user's PATH often
 /// lacks.
 #[must_use]

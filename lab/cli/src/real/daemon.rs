@@ -6,6 +6,7 @@ use std::time::Duration;
 use admin_api::Response;
 use anyhow::Context;
 use lab_file::model::Lab;
+use lab_live::kept::Description;
 use lab_live::{LabFolder, Live, NotStarted, Startup};
 use lab_session::Session;
 use rustix::process::{Pid, Signal, kill_process};
@@ -47,18 +48,23 @@ pub(crate) fn keep(up: &Up, lab: Lab, backend: Backend) -> anyhow::Result<Exit> 
 
 /// Runs as the daemon of a kept lab that is started again.
 pub(super) fn resume(folder: LabFolder, wait: Option<Duration>) -> anyhow::Result<Exit> {
-    let (mut lab, record) = lab_live::kept::description(&folder)?;
-    let settings = record.settings;
+    let Description {
+        mut lab,
+        record,
+        mut plan,
+    } = lab_live::kept::description(&folder)?;
     if lab.file_directory.is_none() {
         crate::arguments::built_in::add_scripts(&mut lab);
+        plan.programs.scripts.clone_from(&lab.scripts);
     }
-    serve(
-        lab,
-        settings.seed,
-        startup(wait, false),
-        "keeps running for you to repair",
-        |lab| local::resume(lab, &settings, folder),
-    )
+    let fate = match record.trial {
+        Some(_) => "was stopped",
+        None => "keeps running for you to repair",
+    };
+    let settings = record.settings;
+    serve(lab, settings.seed, startup(wait, false), fate, |lab| {
+        local::resume(lab, plan, &settings, folder)
+    })
 }
 
 fn startup(roles: Option<Duration>, plays_scenario: bool) -> Startup {
@@ -126,6 +132,7 @@ fn started(
         Err(NotStarted::NotKept(why)) => {
             Response::refused(format!("the lab cannot be kept and {fate}: {why}"))
         }
+        Err(NotStarted::NotConfigured(why)) => Response::refused(why),
         Err(NotStarted::NoQuorum(None)) => Response::refused(format!(
             "the lab did not become quorate within {timeout} s and {fate}; \
              `run` shows its timeline"

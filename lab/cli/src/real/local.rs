@@ -64,7 +64,12 @@ pub(crate) fn build(
 }
 
 /// Starts a kept lab again, as `up` has built it.
-pub(crate) fn resume(lab: &Lab, settings: &Settings, folder: LabFolder) -> anyhow::Result<Live> {
+pub(crate) fn resume(
+    lab: &Lab,
+    plan: Plan,
+    settings: &Settings,
+    folder: LabFolder,
+) -> anyhow::Result<Live> {
     let options = LiveOptions {
         expose_tun: settings.has_nics,
         speed: settings.speed,
@@ -72,7 +77,7 @@ pub(crate) fn resume(lab: &Lab, settings: &Settings, folder: LabFolder) -> anyho
         ..options(settings.seed, settings.backend)?
     };
     super::dlls::prepare(lab, settings.backend, options.progress)?;
-    Ok(Live::resume(Plan::new(lab)?, options, folder)?)
+    Ok(Live::resume(plan, options, folder)?)
 }
 
 /// Builds a lab like [`build`], without progress messages.

@@ -4,7 +4,7 @@ use std::time::UNIX_EPOCH;
 
 use admin_server::access::client::Found;
 use clap::{Args, Subcommand};
-use lab_live::kept::{Kept, Snapshot};
+use lab_live::kept::{BEFORE_UPDATE, Kept, Snapshot};
 use serde_json::json;
 
 use super::kept::{self, Starting};
@@ -43,7 +43,7 @@ enum Command {
     Delete(Named),
 }
 
-/// Replace a lab's data by that of a snapshot, and start the lab
+/// Reset a lab's data, file and images to those of a snapshot, and start the lab
 #[derive(Debug, Args)]
 pub(crate) struct Restore {
     #[command(flatten)]
@@ -96,6 +96,7 @@ impl Snapshots {
         match self.command {
             Command::Save { named, starting } => named.with(false, |kept, lab| {
                 kept::stop(kept, lab)?;
+                kept::settle(kept)?;
                 output::error(&format!("saving {} as `{}`", lab.name, named.name));
                 let saved = kept.save(&named.name);
                 let started = match lab.is_running {
@@ -111,6 +112,10 @@ impl Snapshots {
                 None => Ok(Exit::Usage),
             },
             Command::Delete(named) => named.with(true, |kept, _| {
+                // An update that has not ended needs its snapshot.
+                if named.name == BEFORE_UPDATE {
+                    kept::settle(kept)?;
+                }
                 kept.delete(&named.name)?;
                 output::error(&format!("the snapshot `{}` is deleted", named.name));
                 Ok(Exit::Good)

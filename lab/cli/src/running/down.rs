@@ -69,6 +69,8 @@ pub(crate) fn remove(lab: &Found) -> anyhow::Result<()> {
 }
 
 fn take_down(folder: &Folder, name: &str) -> anyhow::Result<()> {
+    #[cfg(live)]
+    lab_live::docker::check_engine(&lab_live::LabFolder(folder.clone()))?;
     // The lab closes the connection when everything is removed.
     client::ask(folder, &admin_api::Request::Down, |_| true)?;
     #[cfg(live)]

@@ -8,6 +8,7 @@ mod fault;
 pub(crate) mod live;
 pub(crate) mod machine_table;
 mod page_rights;
+pub(crate) mod preview;
 pub(crate) mod pwsh;
 pub(crate) mod requests;
 pub(crate) mod show;

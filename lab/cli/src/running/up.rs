@@ -3,15 +3,15 @@
 use std::io::{BufRead, BufReader, Write};
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use admin_api::Response;
+use admin_api::{Response, Status};
 use anyhow::{Context, bail};
 use clap::Args;
-
+use lab_file::model::Lab;
 use parking_lot::Mutex;
 
+use super::preview::{Outcome, Preview};
 use super::{show, simulated};
 use crate::arguments::backend::{Backend, Expose};
 use crate::arguments::variables::Variables;
@@ -28,7 +28,8 @@ const DEFAULT_BACKEND: Backend = if cfg!(live) {
     Backend::Sim
 };
 
-/// Start a lab and leave it running; returns when the cluster has quorum
+/// Start a lab, or apply changes to a kept one, and leave it running; returns when the cluster has
+/// quorum
 #[derive(Debug, Args)]
 pub(crate) struct Up {
     /// The lab file, or the name of a built-in lab
@@ -38,7 +39,7 @@ pub(crate) struct Up {
     /// Also wait until all nodes are up and the roles that start with the cluster are online
     #[arg(long)]
     pub(crate) wait: bool,
-    /// Take the lab down and fail if it is not ready after this time
+    /// Fail if the lab is not ready after this time; a new lab is taken down, an update is undone
     #[arg(long, value_name = "TIME", requires = "wait")]
     #[arg(default_value = "2m", value_parser = units::duration)]
     pub(crate) timeout: Duration,
@@ -58,9 +59,12 @@ pub(crate) struct Up {
     #[arg(long, value_name = "N", default_value_t = 1)]
     #[arg(value_parser = crate::arguments::units::speed)]
     pub(crate) speed: u32,
-    /// Delete the lab of this name with its data, if there is one, and build it again
+    /// Build the lab anew, and then delete the one of this name with its data
     #[arg(long)]
     pub(crate) replace: bool,
+    /// Only say what would be built, changed or deleted
+    #[arg(long)]
+    pub(crate) dry_run: bool,
     /// Build another lab, even if one of this name exists
     #[arg(long, conflicts_with = "replace")]
     pub(crate) twin: bool,
@@ -82,18 +86,12 @@ impl Up {
         let Some(mut lab) = lab else {
             return Ok(Exit::Usage);
         };
-        if self.as_listed {
-            lab.scenario.truncate(1);
-            if lab
-                .scenario
-                .iter()
-                .all(|it| it.name.as_deref() != Some(import::SETUP_STEP))
-            {
-                output::error(
-                    "the first step of this lab is not `as-listed`; `looksalive import` writes one",
-                );
-                return Ok(Exit::Usage);
-            }
+        let first = lab.scenario.first().and_then(|it| it.name.as_deref());
+        if self.as_listed && first != Some(import::SETUP_STEP) {
+            output::error(
+                "the first step of this lab is not `as-listed`; `looksalive import` writes one",
+            );
+            return Ok(Exit::Usage);
         }
         let backend = Backend::of(
             &lab,
@@ -113,6 +111,9 @@ impl Up {
         }
         if self.keep {
             daemon::detach()?;
+            if self.as_listed {
+                lab.scenario.truncate(1);
+            }
             return match backend {
                 Backend::Sim => Ok(simulated::keep(&self, lab)),
                 _ => daemon::keep(&self, lab, backend),
@@ -123,9 +124,26 @@ impl Up {
         if let Some(exit) = crate::real::kept::recognise(&self, &lab, backend)? {
             return Ok(exit);
         }
+        if self.dry_run {
+            return self.preview(&Preview::of(&lab, Outcome::Build));
+        }
+        self.build(&lab, backend)
+    }
+
+    /// Prints what `up` would do.
+    pub(crate) fn preview(&self, preview: &Preview) -> anyhow::Result<Exit> {
+        match self.format {
+            Format::Json => output::print(&output::json(preview)?)?,
+            Format::Text => output::print(&preview.text(true))?,
+        }
+        Ok(preview.exit())
+    }
+
+    /// Builds a new lab.
+    pub(crate) fn build(&self, lab: &Lab, backend: Backend) -> anyhow::Result<Exit> {
         let exit = launch(self.daemon(backend)?, self.format, Launch::Build)?;
-        let seed = crate::run::seed(&lab, self.seed);
-        let varied = lab.varied(seed);
+        let seed = crate::run::seed(lab, self.seed);
+        let varied = lab.clone().varied(seed);
         if let (Exit::Good, Some(ticket)) = (exit, varied.ok().and_then(|it| it.ticket)) {
             output::error(&format!(
                 "{}\nRepair it with `looksalive pwsh` or `open --live`; `looksalive \
@@ -165,43 +183,55 @@ pub(crate) enum Launch {
     /// It resumes a kept lab, which keeps running if it does not get ready.
     #[cfg(live)]
     Resume,
+    /// It starts a kept lab after an update, and ends if that does not get ready.
+    #[cfg(live)]
+    Trial,
 }
 
 /// Starts a lab's daemon, and reports the lab once that is ready.
-pub(crate) fn launch(mut daemon: Command, format: Format, launch: Launch) -> anyhow::Result<Exit> {
-    let at_interrupt = match launch {
-        Launch::Build => "taking the lab down",
-        #[cfg(live)]
-        Launch::Resume => "stopping the lab",
-    };
+pub(crate) fn launch(daemon: Command, format: Format, launch: Launch) -> anyhow::Result<Exit> {
     let began = Instant::now();
-    let interrupts = Interrupts::listen(at_interrupt)?;
+    match await_ready(daemon, launch)? {
+        Some(status) => print_up(&status, format, began).map(|()| Exit::Good),
+        None => Ok(Exit::Interrupted),
+    }
+}
+
+/// Reports a lab that is ready.
+pub(crate) fn print_up(status: &Status, format: Format, began: Instant) -> anyhow::Result<()> {
+    match format {
+        Format::Json => output::print(&output::json(status)?)?,
+        Format::Text => output::print_text(&show::up(status, began.elapsed()))?,
+    }
+    Ok(())
+}
+
+/// Starts a lab's daemon, and returns its status once it is ready; `None` after Ctrl-C.
+pub(crate) fn await_ready(mut daemon: Command, launch: Launch) -> anyhow::Result<Option<Status>> {
+    let (at_interrupt, ends_at_failure) = match launch {
+        Launch::Build => ("taking the lab down", true),
+        #[cfg(live)]
+        Launch::Resume => ("stopping the lab", false),
+        #[cfg(live)]
+        Launch::Trial => ("undoing the update", true),
+    };
+    Interrupts::listen(at_interrupt)?;
     daemon.envs(crate::terminal::logging::environment());
     daemon.stdin(Stdio::null()).stdout(Stdio::piped());
     let daemon = platform::local::spawn_daemon(&mut daemon);
     let mut daemon = daemon.context("cannot start the lab daemon")?;
-    interrupts.pass_on_to(&daemon);
+    Interrupts::pass_on_to(Some(&daemon));
     let answer = wait(&mut daemon);
-    if interrupts.has_arrived() {
-        // The daemon ends the lab before it exits.
+    let has_arrived = INTERRUPTS.lock().has_arrived;
+    // The daemon ends the lab before it exits, and a message may say that it has.
+    if has_arrived || (ends_at_failure && !matches!(answer, Some(Response::Status { .. }))) {
         let _ended = daemon.wait();
-        return Ok(Exit::Interrupted);
     }
+    Interrupts::pass_on_to(None);
     match answer {
-        Some(Response::Refused { refusal }) => {
-            // The message may say that the lab was taken down, so wait for that.
-            if launch == Launch::Build {
-                let _ended = daemon.wait();
-            }
-            bail!("{refusal}")
-        }
-        Some(Response::Status { status }) => {
-            match format {
-                Format::Json => output::print(&output::json(status)?)?,
-                Format::Text => output::print_text(&show::up(&status, began.elapsed()))?,
-            }
-            Ok(Exit::Good)
-        }
+        _ if has_arrived => Ok(None),
+        Some(Response::Refused { refusal }) => bail!("{refusal}"),
+        Some(Response::Status { status }) => Ok(Some(*status)),
         _ => bail!("the lab ended before it was quorate"),
     }
 }
@@ -227,35 +257,38 @@ fn wait(daemon: &mut Child) -> Option<Response> {
     None
 }
 
-/// Forwards Ctrl-C to the daemon. Holds whether a Ctrl-C has arrived, and the daemon's process ID
-/// once that is known.
-#[derive(Clone, Default)]
-struct Interrupts(Arc<Mutex<(bool, Option<u32>)>>);
+/// Forwards Ctrl-C to the daemon that is starting. A process can set only one handler.
+struct Interrupts {
+    /// What Ctrl-C prints; `None` until the handler is set.
+    message: Option<&'static str>,
+    has_arrived: bool,
+    daemon: Option<u32>,
+}
+
+static INTERRUPTS: Mutex<Interrupts> = Mutex::new(Interrupts {
+    message: None,
+    has_arrived: false,
+    daemon: None,
+});
 
 impl Interrupts {
-    fn listen(message: &'static str) -> anyhow::Result<Self> {
-        let interrupts = Self::default();
-        let told = interrupts.clone();
-        ctrlc::set_handler(move || {
-            let mut state = told.0.lock();
-            state.0 = true;
-            let _untold = writeln!(std::io::stderr(), "{message}");
-            if let Some(pid) = state.1 {
-                daemon::terminate(pid);
-            }
-        })?;
-        Ok(interrupts)
+    fn listen(message: &'static str) -> anyhow::Result<()> {
+        if INTERRUPTS.lock().message.replace(message).is_some() {
+            return Ok(());
+        }
+        Ok(ctrlc::set_handler(|| {
+            let mut state = INTERRUPTS.lock();
+            state.has_arrived = true;
+            let _untold = writeln!(std::io::stderr(), "{}", state.message.unwrap_or_default());
+            state.daemon.into_iter().for_each(daemon::terminate);
+        })?)
     }
 
-    fn pass_on_to(&self, daemon: &Child) {
-        let mut state = self.0.lock();
-        state.1 = Some(daemon.id());
-        if let (true, Some(pid)) = *state {
+    fn pass_on_to(daemon: Option<&Child>) {
+        let mut state = INTERRUPTS.lock();
+        state.daemon = daemon.map(Child::id);
+        if let Some(pid) = state.daemon.filter(|_| state.has_arrived) {
             daemon::terminate(pid);
         }
-    }
-
-    fn has_arrived(&self) -> bool {
-        self.0.lock().0
     }
 }

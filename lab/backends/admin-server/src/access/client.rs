@@ -45,7 +45,9 @@ pub fn list<'a>(labs: impl IntoIterator<Item = &'a Found>) -> String {
     words.collect::<Vec<_>>().join(", ")
 }
 
-fn probe(folder: Folder) -> Found {
+/// Finds out whether the lab in a folder runs.
+#[must_use]
+pub fn probe(folder: Folder) -> Found {
     let name = std::fs::read_to_string(folder.name_file());
     Found {
         name: name.unwrap_or_default().trim().to_owned(),

@@ -2,6 +2,7 @@
 //!
 //! It answers what only a lab of real processes has, and leaves the rest to a [`Server`].
 
+mod configure;
 mod processes;
 mod startup;
 mod status;
@@ -19,6 +20,7 @@ use lab_session::Session;
 
 use crate::Live;
 use crate::capacity::Capacity;
+use crate::kept::Trial;
 
 pub use startup::{NotStarted, Startup};
 use startup::{Readiness, Roles};
@@ -43,7 +45,7 @@ pub trait Recorder {
 ///
 /// `ready` is called once. It gets the status when the lab has started. If the lab fails to start,
 /// `ready` gets the reason, and the lab is taken down. A resumed lab keeps running even then, so
-/// that it can be repaired. Before that, `warn` gets a line for each damaged cluster database.
+/// that it can be repaired, unless it is on trial. Before that, `warn` gets a line for each damaged cluster database.
 pub fn serve(
     lab: Lab,
     live: Live,
@@ -63,13 +65,18 @@ pub fn serve(
         warn,
         warned: BTreeSet::new(),
     };
-    let started = daemon.start(startup);
+    let trial = daemon.session.world().trial;
+    let started = match trial {
+        Some(Trial::Configure) => daemon.configure(startup),
+        _ => daemon.start(startup),
+    };
     let started = started.and_then(|()| daemon.play_scenario(startup));
     let started = started.and_then(|()| {
-        let kept = daemon.session.world().begin_keeping();
+        let live = daemon.session.world_mut();
+        let kept = live.begin_keeping().and_then(|()| live.end_trial());
         kept.map_err(|why| NotStarted::NotKept(why.to_string()))
     });
-    let goes_on = started.is_ok() || daemon.session.world().is_resumed;
+    let goes_on = started.is_ok() || (daemon.session.world().is_resumed && trial.is_none());
     ready(started.map(|()| status::of(&daemon.session)));
     while goes_on && !daemon.is_over() {
         daemon.turn(Timestamp::NEVER);
@@ -99,8 +106,8 @@ impl Daemon {
 
     fn start(&mut self, Startup { quorum, roles, .. }: Startup) -> Result<(), NotStarted> {
         let capacity = Capacity::watch(self.session.world().folder().path());
-        let roles = roles.map(|it| it.saturating_mul(self.session.world().clock_speed()));
-        let until = self.now() + roles.unwrap_or(quorum);
+        let timeout = roles.map(|it| it.saturating_mul(self.session.world().clock_speed()));
+        let until = self.now() + timeout.unwrap_or(quorum);
         let is_quorate = |it: &Session<Live>| !it.observe().quorate().is_empty();
         let has_members = !self.session.lab().cluster.members.is_empty();
         let is_decided = |it: &Session<Live>| is_quorate(it) || startup::has_no_database(it);
@@ -122,14 +129,14 @@ impl Daemon {
             });
         }
         tracing::info!("the lab has quorum");
-        if roles.is_none() {
-            return Ok(());
-        }
-        let has_failed = |it: &Session<Live>| !startup::failed_commands(it.world()).is_empty();
-        let roles = match self.session.world().is_resumed {
-            true => Roles::Stored,
-            false => Roles::OfLabFile,
+        let world = self.session.world();
+        let roles = match (timeout, world.is_resumed) {
+            (Some(_), true) => Roles::Stored,
+            (Some(_), false) => Roles::OfLabFile,
+            (None, _) if world.trial == Some(Trial::Start) => Roles::None,
+            (None, _) => return Ok(()),
         };
+        let has_failed = |it: &Session<Live>| !startup::failed_commands(it.world()).is_empty();
         let mut readiness = Readiness::new(roles);
         if !self.wait(until, &capacity, |it| {
             has_failed(it) || readiness.is_ready(it)

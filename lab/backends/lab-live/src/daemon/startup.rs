@@ -46,6 +46,8 @@ pub enum NotStarted {
     CommandFailed(Vec<String>),
     /// The lab's record cannot be written, for this reason.
     NotKept(String),
+    /// An update cannot set a property, for this reason.
+    NotConfigured(String),
 }
 
 /// What says which roles must be online.
@@ -55,6 +57,8 @@ pub(super) enum Roles {
     OfLabFile,
     /// The cluster database, which an administrator may have changed since.
     Stored,
+    /// Nothing: an update without `--wait` only needs its machines to work.
+    None,
 }
 
 /// Watches whether all members are up, and the groups that start with the cluster are online.
@@ -93,7 +97,8 @@ impl Readiness {
             let intervals = lab.plan.model.intervals(it, &lab.plan.defaults);
             ready_for >= intervals.looks_alive_interval.saturating_add(steady)
         };
-        ready_for >= steady && without_process(lab, &seen).iter().all(is_checked)
+        ready_for >= steady
+            && (self.roles == Roles::None || without_process(lab, &seen).iter().all(is_checked))
     }
 
     /// Answers a client that keeps asking what is not ready.
@@ -190,8 +195,10 @@ pub(super) fn late_nodes(session: &Session<Live>, seen: &Observation) -> Vec<Str
 }
 
 fn late_groups(session: &Session<Live>, seen: &Observation, roles: Roles) -> Vec<GroupId> {
-    if roles == Roles::Stored {
-        return late_stored_groups(session.world(), seen);
+    match roles {
+        Roles::None => return Vec::new(),
+        Roles::Stored => return late_stored_groups(session.world(), seen),
+        Roles::OfLabFile => {}
     }
     let names = &session.world().plan.names;
     let starting = session.lab().cluster.groups.iter().filter(|it| {

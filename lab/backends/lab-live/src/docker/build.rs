@@ -15,7 +15,7 @@ use crate::{LabError, binds};
 /// Builds an image and returns its name. The engine's cache makes that fast if nothing has changed.
 pub(super) fn build(
     engine: &Engine,
-    lab: &crate::Uid,
+    lab: Option<&crate::Uid>,
     name: &str,
     build: &Build,
     file_directory: Option<&Path>,
@@ -38,6 +38,8 @@ pub(super) fn build(
     command
         .env("DOCKER_HOST", &host)
         .env("CONTAINER_HOST", &host)
+        // An attestation has the time of its build, which would give an unchanged image a new id.
+        .env("BUILDX_NO_DEFAULT_ATTESTATIONS", "1")
         .args(["build", "--force-rm", "--tag", &name]);
     if let Some(file) = &build.dockerfile {
         command.arg("--file").arg(context.join(file));
@@ -51,7 +53,7 @@ pub(super) fn build(
     );
     match command
         .arg(&context)
-        .env(rhs::family::LAB, lab.as_str())
+        .envs(lab.map(|it| (rhs::family::LAB, it.as_str())))
         .stdin(Stdio::null())
         .stdout(io::stderr())
         .status()

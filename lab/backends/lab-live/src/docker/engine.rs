@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bollard::errors::Error;
-use bollard::models::{ContainerCreateBody, ImageConfig, SystemInfo};
+use bollard::models::{ContainerCreateBody, ImageInspect, SystemInfo};
 use bollard::query_parameters::{
     CreateContainerOptionsBuilder, CreateImageOptionsBuilder, KillContainerOptionsBuilder,
     ListImagesOptionsBuilder, RemoveContainerOptionsBuilder, RemoveImageOptionsBuilder,
@@ -82,9 +82,13 @@ impl Engine {
         Err(LabError::NoEngine(reasons.join("; ")))
     }
 
+    pub(super) fn info(&self) -> Result<SystemInfo, LabError> {
+        self.run("describe itself", CALL_MAX, self.docker.info())
+    }
+
     /// Queries the engine's properties.
     pub(crate) fn nature(&self) -> Result<Nature, LabError> {
-        let info = self.run("describe itself", CALL_MAX, self.docker.info())?;
+        let info = self.info()?;
         let options = info.security_options.as_deref().unwrap_or_default();
         let is = |what: &str| options.iter().any(|it| it.contains(what));
         Ok(Nature {
@@ -95,11 +99,18 @@ impl Engine {
         })
     }
 
-    /// Returns the settings of an image, if the engine has it.
-    pub(crate) fn image(&self, name: &str) -> Result<Option<ImageConfig>, LabError> {
+    /// Describes an image, if the engine has it.
+    pub(crate) fn image(&self, name: &str) -> Result<Option<ImageInspect>, LabError> {
         let found = gone_is_none(self.docker.inspect_image(name));
-        let found = self.run(&format!("look for image {name}"), CALL_MAX, found)?;
-        Ok(found.map(|it| it.config.unwrap_or_default()))
+        self.run(&format!("look for image {name}"), CALL_MAX, found)
+    }
+
+    /// Returns the id of the image on which another was committed.
+    pub(super) fn parent(&self, id: &str) -> Result<Option<String>, LabError> {
+        let path = format!("images/{}/json", listing::encoded(id));
+        let shown: Value = self.get(&format!("look at image {id}"), &path)?;
+        let parent = shown["Parent"].as_str().filter(|it| !it.is_empty());
+        Ok(parent.map(str::to_owned))
     }
 
     /// Imports an archive as an image.
@@ -136,12 +147,13 @@ impl Engine {
         self.run(&format!("start {name}"), CALL_MAX, started)
     }
 
-    /// Kills a container and waits for it to end; does nothing if it has ended.
+    /// Kills a container and waits for it to end; does nothing if it has ended or is gone.
     pub(crate) fn kill(&self, name: &str) -> Result<(), LabError> {
         let options = KillContainerOptionsBuilder::default()
             .signal("KILL")
             .build();
-        let killed = unless(409, self.docker.kill_container(name, Some(options)));
+        let killed = self.docker.kill_container(name, Some(options));
+        let killed = unless(409, unless(404, killed));
         self.run(&format!("kill {name}"), CALL_MAX, killed)?;
         self.wait(name)
     }

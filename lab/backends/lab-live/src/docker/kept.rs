@@ -22,12 +22,15 @@ pub(crate) const FOLDER: &str = "containers";
 const REPOSITORY: &str = "looksalive-snapshot";
 
 /// The origin of one machine's container.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Origin {
     /// The image that the container is created from.
     pub(super) image: String,
-    /// The settings of the user's image when the lab was built; `None` for the default image.
+    /// The settings of the user's image when it was found; `None` for the default image.
     pub(super) config: Option<ImageConfig>,
+    /// The id of the user's image. Labs of format 1 and 2 have not recorded it.
+    #[serde(default)]
+    pub(super) id: Option<String>,
     /// Whether the container should exist.
     pub(super) is_created: bool,
     /// The paths of the volumes that have an archive.
@@ -41,7 +44,7 @@ fn origins_file(folder: &Path) -> PathBuf {
     folder.join(FOLDER).join("origins.json")
 }
 
-fn archive(folder: &Path, machine: &str, volume: usize) -> PathBuf {
+pub(super) fn archive(folder: &Path, machine: &str, volume: usize) -> PathBuf {
     folder.join(FOLDER).join(format!("{machine}.{volume}.tar"))
 }
 
@@ -54,7 +57,7 @@ pub(super) fn read(folder: &Path) -> Result<Origins, LabError> {
     }
 }
 
-fn write(folder: &Path, origins: &Origins) -> Result<(), LabError> {
+pub(super) fn write(folder: &Path, origins: &Origins) -> Result<(), LabError> {
     let path = origins_file(folder);
     let written = fs::create_dir_all(folder.join(FOLDER))
         .and_then(|()| Seal::write(Seal::Whole, &path, &serde_json::to_vec(origins)?));
@@ -120,48 +123,71 @@ pub(crate) fn save(lab: &LabFolder, to: &Path) -> Result<(), LabError> {
     if origins.is_empty() {
         return Ok(());
     }
-    let engine = Engine::connect()?;
+    let engine = Engine::of(lab)?;
     let id = Uid::new().map_err(LabError::system("cannot draw the snapshot's id"))?;
     fs::create_dir(to.join(FOLDER)).map_err(LabError::path("create", to))?;
+    let existing = sweep::containers(&engine, lab.uid())?;
     let saved = in_parallel(origins, |(machine, origin)| {
-        if !origin.is_created {
-            return Err(LabError::Missing(
-                "the lab has not run since it was restored; start it, and save it then".to_owned(),
-            ));
-        }
-        let (name, tag) = (
-            container_name(lab.uid(), &machine),
-            format!("{id}-{machine}"),
-        );
-        engine.commit(&name, REPOSITORY, &tag)?;
-        let volumes = engine.volumes(&name)?;
-        for (number, volume) in volumes.iter().enumerate() {
-            let archive = archive(to, &machine, number);
-            engine.download(&name, volume, &archive)?;
-            let sealed = archive
-                .metadata()
-                .and_then(|it| Seal::Length(it.len()).set(&archive));
-            sealed.map_err(LabError::path("write to", &archive))?;
-        }
-        let origin = Origin {
-            image: format!("{REPOSITORY}:{tag}"),
-            config: origin.config,
+        let name = container_name(lab.uid(), &machine);
+        let exists = existing.iter().any(|it| it.names().any(|it| it == name));
+        let mut saved = Origin {
             is_created: false,
-            volumes,
+            ..origin.clone()
         };
-        Ok((machine, origin))
+        // After a restore or an update, archives wait for their container until the lab starts.
+        let waiting = |volume: &PathBuf| {
+            let number = origin.volumes.iter().position(|it| it == volume)?;
+            Some(archive(lab.path(), &machine, number)).filter(|it| it.exists())
+        };
+        if exists {
+            let tag = format!("{id}-{machine}");
+            engine.commit(&name, REPOSITORY, &tag)?;
+            (saved.image, saved.volumes) = (format!("{REPOSITORY}:{tag}"), engine.volumes(&name)?);
+        } else {
+            saved.volumes.retain(|it| waiting(it).is_some());
+        }
+        for (number, volume) in saved.volumes.iter().enumerate() {
+            let archive = archive(to, &machine, number);
+            match waiting(volume) {
+                Some(waiting) => share_archive(&waiting, &archive)?,
+                None => engine
+                    .download(&name, volume, &archive)
+                    .and_then(|()| seal_archive(&archive))?,
+            }
+        }
+        Ok((machine, saved))
     })?;
     engine.sync()?;
     write(to, &saved.into_iter().collect())
 }
 
+/// Gives an archive a second name. Archives never change.
+pub(super) fn share_archive(from: &Path, to: &Path) -> Result<(), LabError> {
+    fs::hard_link(from, to).map_err(LabError::path("write to", to))?;
+    seal_archive(to)
+}
+
+fn seal_archive(archive: &Path) -> Result<(), LabError> {
+    let sealed = archive
+        .metadata()
+        .and_then(|it| Seal::Length(it.len()).set(archive));
+    sealed.map_err(LabError::path("write to", archive))
+}
+
+/// Removes the containers of a lab, except those that stay according to the origins in `copy`.
+pub(crate) fn remove_replaced(lab: &LabFolder, copy: &Path) -> Result<(), LabError> {
+    let staying = read(copy)?.into_iter().filter(|(_, it)| it.is_created);
+    let staying = Vec::from_iter(staying.map(|(machine, _)| container_name(lab.uid(), &machine)));
+    sweep::remove_containers(&Engine::of(lab)?, lab.uid(), &staying)
+}
+
 /// Checks that the engine still has the images of a snapshot.
-pub(crate) fn check(snapshot: &Path) -> Result<(), LabError> {
+pub(crate) fn check(lab: &LabFolder, snapshot: &Path) -> Result<(), LabError> {
     let origins = read(snapshot)?;
     if origins.is_empty() {
         return Ok(());
     }
-    let engine = Engine::connect()?;
+    let engine = Engine::of(lab)?;
     for (machine, Origin { image, .. }) in origins {
         if engine.image(&image)?.is_none() {
             return Err(LabError::Missing(format!(
@@ -186,7 +212,7 @@ pub(crate) fn remove_unused_images(lab: &LabFolder, users: &[PathBuf]) -> Result
         }
         used.extend(read(user)?.into_values().map(|it| it.image));
     }
-    remove_images(&Engine::connect()?, lab.uid(), &used)
+    remove_images(&Engine::of(lab)?, lab.uid(), &used)
 }
 
 /// Removes the images of a lab's snapshots, except those in `used`.

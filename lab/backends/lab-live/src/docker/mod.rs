@@ -14,6 +14,7 @@ mod container;
 mod context;
 pub(crate) mod egress;
 mod engine;
+mod identity;
 mod image;
 mod image_ledger;
 mod inject;
@@ -29,6 +30,7 @@ mod spec;
 mod start;
 mod sweep;
 mod transfer;
+pub(crate) mod update;
 mod users;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -48,13 +50,14 @@ use crate::{LabError, LabFolder, Uid, every_machine};
 pub use agent::{MachineOptions, run_machine};
 use container::Container;
 use engine::{Engine, Nature};
+pub use identity::check_engine;
 pub use image::PROGRAM;
 use kept::Origins;
 use line::{Line, Lines};
 pub use saved::{SavedImage, image_name, saved_image};
 use spec::Spec;
 use start::Bodies;
-pub(crate) use sweep::{collect, halt, remove, remove_containers};
+pub(crate) use sweep::{collect, halt, remove};
 
 /// Label with the lab's unique id.
 const LAB_LABEL: &str = "looksalive.lab";
@@ -298,6 +301,7 @@ impl Machines for Docker {
         wanted: &mut [Wanted],
         ledger: &mut Ledger,
     ) -> Result<Vec<Box<dyn Machine>>, LabError> {
+        self.engine.claim(folder)?;
         self.sockets = folder.sockets();
         if self.docker_options.adapters {
             check_adapters().map_err(LabError::NoAdapters)?;

@@ -1,16 +1,18 @@
 //! Finds, pulls or builds the image of each machine.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+use std::path::Path;
 use std::time::Instant;
 
-use bollard::models::ImageConfig;
+use lab_file::model::{Build, Software};
 
+use super::engine::Engine;
 use super::image::Image;
 use super::kept::{self, Origin, Origins};
 use super::{Docker, IMAGE_LABEL, build, image_ledger, pull};
 use crate::ledger::{Ledger, LedgerEntry};
 use crate::wanted::Wanted;
-use crate::{LabError, LabFolder};
+use crate::{LabError, LabFolder, Uid};
 
 impl Docker {
     /// Builds the default image unless it exists; returns its name.
@@ -39,71 +41,71 @@ impl Docker {
         Ok(name)
     }
 
-    /// Builds each different `build` once, and gives its machines the image.
-    fn build_images(&self, lab: &LabFolder, wanted: &mut [Wanted]) -> Result<(), LabError> {
-        let mut built = BTreeMap::new();
-        for software in wanted.iter_mut().map(|it| &mut it.software) {
-            let Some(source) = software.image.clone().zip(software.build.clone()) else {
-                continue;
-            };
-            if !built.contains_key(&source) {
-                let name = build::build(
-                    &self.engine,
-                    lab.uid(),
-                    &source.0,
-                    &source.1,
-                    self.docker_options.file_directory.as_deref(),
-                )?;
-                built.insert(source.clone(), name);
-            }
-            software.image = built.get(&source).cloned();
-        }
-        Ok(())
-    }
-
-    /// Returns the settings of the users' images by name, pulling those that are missing.
-    fn user_images(
-        &self,
-        lab: &LabFolder,
-        wanted: &mut [Wanted],
-    ) -> Result<BTreeMap<String, ImageConfig>, LabError> {
-        self.build_images(lab, wanted)?;
-        let names = wanted.iter().filter_map(|it| it.software.image.as_deref());
-        let names: BTreeSet<&str> = names.collect();
-        let find = |name: &str| {
-            Ok((
-                name.to_owned(),
-                pull::find(&self.engine, name, self.docker_options.progress)?,
-            ))
-        };
-        names.into_iter().map(find).collect()
-    }
-
-    /// Returns the image of each machine: that of its last start if the lab resumes, or else the
-    /// one that the lab file names now.
+    /// Returns the image of each machine: the recorded one, or else the one that the lab file names
+    /// now.
     pub(super) fn origins(
         &self,
         lab: &LabFolder,
-        wanted: &mut [Wanted],
+        wanted: &[Wanted],
         ledger: &mut Ledger,
     ) -> Result<Origins, LabError> {
-        let known = kept::read(lab.path())?;
-        if !known.is_empty() {
-            return Ok(known);
-        }
-        let configs = self.user_images(lab, wanted)?;
-        let needs_ours = wanted.iter().any(|it| it.software.image.is_none());
-        let ours = needs_ours.then(|| self.image(ledger)).transpose()?;
-        let of = |machine: &Wanted| {
-            let image = machine.software.image.as_ref();
-            let origin = Origin {
-                image: image.or(ours.as_ref()).cloned().unwrap_or_default(),
-                config: image.and_then(|it| configs.get(it)).cloned(),
-                is_created: false,
-                volumes: Vec::new(),
-            };
-            (machine.name.clone(), origin)
+        let mut origins = kept::read(lab.path())?;
+        let new = Vec::from_iter(wanted.iter().filter(|it| !origins.contains_key(&it.name)));
+        let mut finder = Finder {
+            engine: &self.engine,
+            lab: Some(lab.uid()),
+            file_directory: self.docker_options.file_directory.as_deref(),
+            progress: self.docker_options.progress,
+            found: BTreeMap::new(),
         };
-        Ok(wanted.iter().map(of).collect())
+        let needs_ours = new.iter().any(|it| it.software.image.is_none());
+        let ours = Origin {
+            image: needs_ours
+                .then(|| self.image(ledger))
+                .transpose()?
+                .unwrap_or_default(),
+            ..Origin::default()
+        };
+        for machine in new {
+            let origin = finder.find(&machine.software)?;
+            origins.insert(machine.name.clone(), origin.unwrap_or_else(|| ours.clone()));
+        }
+        Ok(origins)
+    }
+}
+
+/// Finds the images of users, and builds or pulls each at most once.
+pub(super) struct Finder<'a> {
+    pub(super) engine: &'a Engine,
+    /// The lab with which a build ends. That of an update must outlast a lab that is stopping.
+    pub(super) lab: Option<&'a Uid>,
+    /// The base of relative paths in the lab file.
+    pub(super) file_directory: Option<&'a Path>,
+    pub(super) progress: fn(&str),
+    pub(super) found: BTreeMap<(String, Option<Build>), Origin>,
+}
+
+impl Finder<'_> {
+    /// Returns the origin of a new container; `None` for one of the default image.
+    pub(super) fn find(&mut self, software: &Software) -> Result<Option<Origin>, LabError> {
+        let Some(name) = &software.image else {
+            return Ok(None);
+        };
+        let source = (name.clone(), software.build.clone());
+        if !self.found.contains_key(&source) {
+            let image = match &software.build {
+                Some(it) => build::build(self.engine, self.lab, name, it, self.file_directory)?,
+                None => name.clone(),
+            };
+            let described = pull::find(self.engine, &image, self.progress)?;
+            let origin = Origin {
+                image,
+                id: described.id,
+                config: Some(described.config.unwrap_or_default()),
+                ..Origin::default()
+            };
+            self.found.insert(source.clone(), origin);
+        }
+        Ok(self.found.get(&source).cloned())
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use bollard::models::{CreateImageInfo, ImageConfig};
+use bollard::models::{CreateImageInfo, ImageInspect};
 use bollard::query_parameters::CreateImageOptionsBuilder;
 use futures_util::StreamExt;
 
@@ -15,8 +15,8 @@ const SILENCE_MAX: Duration = Duration::from_secs(300);
 /// How often progress is printed.
 const PRINT_EVERY: Duration = Duration::from_secs(2);
 
-/// Returns the settings of an image, pulling it first if the engine lacks it.
-pub(super) fn find(engine: &Engine, name: &str, print: fn(&str)) -> Result<ImageConfig, LabError> {
+/// Describes an image, pulling it first if the engine lacks it.
+pub(super) fn find(engine: &Engine, name: &str, print: fn(&str)) -> Result<ImageInspect, LabError> {
     if let Some(found) = engine.image(name)? {
         return Ok(found);
     }

@@ -29,7 +29,7 @@ impl Docker {
         if self.docker_options.needs_propagation || origins.values().any(|it| it.is_created) {
             return Err(LabError::NoPropagation);
         }
-        sweep::remove_containers(lab.uid())?;
+        sweep::remove_containers(&self.engine, lab.uid(), &[])?;
         let configs = bodies.iter_mut().filter_map(|it| it.1.host_config.as_mut());
         for mount in configs.flat_map(|it| it.mounts.iter_mut().flatten()) {
             mount.bind_options = None;

@@ -21,15 +21,16 @@ const ROUNDS_MAX: usize = 50;
 ///
 /// # Errors
 /// When the engine is not there, or refuses.
-pub(crate) fn remove(lab: &Uid) -> Result<(), LabError> {
-    remove_containers(lab)?;
-    kept::remove_images(&Engine::connect()?, lab, &[])
+pub(crate) fn remove(lab: &LabFolder) -> Result<(), LabError> {
+    let engine = Engine::of(lab)?;
+    remove_containers(&engine, lab.uid(), &[])?;
+    kept::remove_images(&engine, lab.uid(), &[])
 }
 
 /// Kills the containers of a lab, and keeps their files.
-pub(crate) fn halt(lab: &Uid) -> Result<(), LabError> {
-    let engine = Engine::connect()?;
-    in_parallel(containers(&engine, lab)?, |it| engine.kill(&it.id)).map(drop)
+pub(crate) fn halt(lab: &LabFolder) -> Result<(), LabError> {
+    let engine = Engine::of(lab)?;
+    in_parallel(containers(&engine, lab.uid())?, |it| engine.kill(&it.id)).map(drop)
 }
 
 pub(super) fn containers(engine: &Engine, lab: &Uid) -> Result<Vec<Listed>, LabError> {
@@ -38,11 +39,15 @@ pub(super) fn containers(engine: &Engine, lab: &Uid) -> Result<Vec<Listed>, LabE
     Ok(listed)
 }
 
-/// Removes all containers of a lab.
-pub(crate) fn remove_containers(lab: &Uid) -> Result<(), LabError> {
-    let engine = Engine::connect()?;
+/// Removes the containers of a lab, except those whose names are `staying`.
+pub(super) fn remove_containers(
+    engine: &Engine,
+    lab: &Uid,
+    staying: &[String],
+) -> Result<(), LabError> {
     for _round in 0..ROUNDS_MAX {
-        let left = containers(&engine, lab)?;
+        let mut left = containers(engine, lab)?;
+        left.retain(|it| !it.names().any(|name| staying.iter().any(|it| it == name)));
         if left.is_empty() {
             return Ok(());
         }

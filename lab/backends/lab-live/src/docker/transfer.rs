@@ -33,8 +33,7 @@ impl Engine {
 
     /// Syncs the engine's files, which the engine does not do before it answers.
     pub(super) fn sync(&self) -> Result<(), LabError> {
-        let info = self.run("describe itself", COPY_MAX, self.client().0.info())?;
-        let root = PathBuf::from(info.docker_root_dir.unwrap_or_default());
+        let root = PathBuf::from(self.info()?.docker_root_dir.unwrap_or_default());
         // Only root may open the engine's folder, but any folder of its file system will do.
         let device = |path: &Path| path.metadata().ok().map(|it| it.dev());
         let mut same = root.ancestors().filter(|it| device(it) == device(&root));

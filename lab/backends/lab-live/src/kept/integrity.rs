@@ -15,42 +15,61 @@ use super::Record;
 use crate::live::{RELEASE, disk_file};
 use crate::{Backend, LabError, LabFolder, docker, mounts};
 
-/// Checks the files that no snapshot has, and returns the lab that they describe.
+/// The names of the lab file and of the scripts, in the folder of a lab or a snapshot.
+pub(super) const LAB_FILE: &str = "lab.yaml";
+pub(crate) const SCRIPTS: &str = "scripts";
+
+/// What a kept lab is made of, apart from its data.
+#[derive(Clone, Debug)]
+pub struct Description {
+    /// Its lab file.
+    pub lab: Lab,
+    /// Its record.
+    pub record: Record,
+    /// The plan of both.
+    pub plan: Plan,
+}
+
+/// Checks the files that describe a lab, and reads them.
 ///
 /// # Errors
 /// One of them is damaged.
-pub fn description(folder: &LabFolder) -> Result<(Lab, Record), LabError> {
-    let record = Record::read(folder)?;
+pub fn description(folder: &LabFolder) -> Result<Description, LabError> {
+    let described = description_in(folder.path(), LabError::DamagedLab)?;
+    exists(&folder.ledger()).map_err(LabError::DamagedLab)?;
+    if described.plan.arrays.iter().any(|it| it.chap) {
+        crate::chap::read(&folder.chap_file())?;
+    }
+    Ok(described)
+}
+
+/// Reads the description in the folder of a lab or a snapshot.
+pub(super) fn description_in(
+    folder: &Path,
+    blame: fn(Damage) -> LabError,
+) -> Result<Description, LabError> {
     let read = || {
-        let record = record.ok_or_else(|| Flaw::Missing.of(&folder.record()))?;
-        seal::verify_all(folder.path())?;
-        seal::verify_all(&folder.scripts())?;
-        exists(&folder.ledger())?;
-        let path = folder.lab_file();
+        let record = Record::read_in(folder)?;
+        seal::verify_all(folder)?;
+        seal::verify_all(&folder.join(SCRIPTS))?;
+        let path = folder.join(LAB_FILE);
         let text = fs::read(&path).map_err(Damage::reading(&path))?;
         let invalid = || Flaw::Invalid("`looksalive check` says where".to_owned()).of(&path);
-        let mut lab = lab_file::check("lab.yaml", &text).lab.ok_or_else(invalid)?;
+        let mut lab = lab_file::check(LAB_FILE, &text).lab.ok_or_else(invalid)?;
         lab.file_directory
             .clone_from(&record.settings.file_directory);
         Ok((lab, record))
     };
-    let (lab, record) = read().map_err(LabError::DamagedLab)?;
-    if Plan::new(&lab)?.arrays.iter().any(|it| it.chap) {
-        crate::chap::read(&folder.chap_file())?;
-    }
-    Ok((lab, record))
+    let (lab, record) = read().map_err(blame)?;
+    let plan = record.plan(&lab)?;
+    Ok(Description { lab, record, plan })
 }
 
-/// Checks a lab with the `data` in its own folder, or in that of a snapshot.
-pub(super) fn verify(
-    folder: &LabFolder,
-    data: &Path,
-    blame: fn(Damage) -> LabError,
-) -> Result<(), LabError> {
-    let (lab, record) = description(folder)?;
-    verify_data(&Plan::new(&lab)?, data).map_err(blame)?;
-    match record.settings.backend {
-        Backend::Docker => docker::kept::verify(data).map_err(blame),
+/// Checks the `data` in the folder of a lab or a snapshot against its description.
+pub(super) fn verify(described: &Description, data: &Path) -> Result<(), Damage> {
+    verify_data(&described.plan, data)?;
+    match described.record.settings.backend {
+        Backend::Docker => docker::kept::verify(data),
         Backend::Local => Ok(()),
     }
 }
@@ -84,7 +103,7 @@ fn verify_data(plan: &Plan, data: &Path) -> Result<(), Damage> {
     mounts::verify(plan, data)
 }
 
-/// Seals the files that never change, unless they are sealed.
+/// Seals the files that only an update changes, unless they are sealed.
 pub(crate) fn seal_description(folder: &LabFolder) -> io::Result<()> {
     let mut files = vec![folder.lab_file(), folder.name_file(), folder.chap_file()];
     if folder.scripts().exists() {

@@ -3,10 +3,12 @@
 //! All data of such a lab is in its folder, apart from the files of its containers, which the
 //! engine keeps. Whatever a kill leaves there is a state that [`crate::Live::resume`] can start.
 
+mod changes;
 mod integrity;
 mod inventory;
 mod record;
 mod snapshots;
+mod update;
 
 use std::fs::{self, File};
 use std::os::unix::fs::MetadataExt;
@@ -15,13 +17,18 @@ use std::time::{Duration, Instant};
 
 use rustix::process::{Pid, Signal, kill_process};
 
+use crate::live::longest_stop;
 use crate::{LabError, LabFolder, client, docker, remove};
-pub(crate) use integrity::seal_description;
-pub use integrity::{description, lost_name};
-pub use record::{Record, Settings, State};
+pub use changes::Changes;
+pub(crate) use changes::Setting;
+pub use integrity::{Description, description, lost_name};
+pub(crate) use integrity::{SCRIPTS, seal_description};
+pub use record::{Record, Settings, State, Trial};
 pub use snapshots::Snapshot;
+pub(crate) use update::pending_settings;
+pub use update::{BEFORE_UPDATE, Preparation, Update};
 
-/// How long a daemon may take to stop its lab. It gives its nodes two minutes.
+/// How long a daemon may take to stop its lab, beyond the time that it gives nodes and programs.
 const STOP_MAX: Duration = Duration::from_secs(300);
 const POLL: Duration = Duration::from_millis(10);
 
@@ -45,11 +52,7 @@ impl Kept {
                 folder: folder.clone(),
                 lock,
             }),
-            Err(fs::TryLockError::WouldBlock) => Err(LabError::Missing(
-                "another command is stopping, starting, saving or restoring this lab; \
-                 try again when it has ended"
-                    .to_owned(),
-            )),
+            Err(fs::TryLockError::WouldBlock) => Err(LabError::Busy),
             Err(error) => Err(LabError::path("lock", &path)(error.into())),
         }
     }
@@ -76,16 +79,50 @@ impl Kept {
         Ok(warnings.unwrap_or_default())
     }
 
-    /// Checks the files of a lab that has no daemon, after it has completed a restore.
+    /// Checks the files of a lab that has no daemon and [is settled](Self::settle).
     ///
     /// # Errors
     /// A file is damaged.
     pub fn verify(&self) -> Result<(), LabError> {
+        let described = description(&self.folder)?;
+        integrity::verify(&described, self.folder.path()).map_err(LabError::DamagedData)
+    }
+
+    /// Returns whether a restore or an update has not ended.
+    ///
+    /// # Errors
+    /// The lab's record is damaged.
+    pub fn is_unsettled(&self) -> Result<bool, LabError> {
+        Ok(snapshots::is_restoring(&self.folder) || self.trial()?.is_some())
+    }
+
+    /// Returns the next step of an update.
+    ///
+    /// # Errors
+    /// The lab's record is damaged.
+    pub fn trial(&self) -> Result<Option<Trial>, LabError> {
+        Ok(Record::read(&self.folder)?.and_then(|it| it.trial))
+    }
+
+    /// Completes a restore that was interrupted, and undoes an update that has not succeeded. Returns
+    /// whether it has undone one; the lab is then stopped.
+    ///
+    /// # Errors
+    /// As for [`Self::restore`].
+    pub fn settle(&self) -> Result<bool, LabError> {
         if snapshots::is_restoring(&self.folder) {
             halt_unless_stopped(&self.folder)?;
             snapshots::finish_restore(&self.folder)?;
         }
-        integrity::verify(&self.folder, self.folder.path(), LabError::DamagedData)
+        if self.trial()?.is_some() {
+            // The daemon of a killed `up` may still end the trial.
+            self.stop()?;
+        }
+        let has_failed = self.trial()?.is_some();
+        if has_failed {
+            self.restore(BEFORE_UPDATE)?;
+        }
+        Ok(has_failed)
     }
 
     fn end_daemon(&self) -> Result<(), LabError> {
@@ -97,9 +134,11 @@ impl Kept {
             };
             let _ended = kill_process(daemon, signal);
         }
-        let until = Instant::now() + STOP_MAX;
+        // A lab whose description is damaged must still be stopped.
+        let given = description(&self.folder).map_or(Duration::ZERO, |it| longest_stop(&it.plan));
+        let began = Instant::now();
         while client::is_kept(&self.folder) {
-            if Instant::now() >= until {
+            if began.elapsed() >= given.saturating_add(STOP_MAX) {
                 return Err(LabError::Missing(format!(
                     "the lab daemon has not ended; after `kill -9 {daemon}`, `looksalive start` \
                      resumes the lab as after a power loss"

@@ -1,16 +1,22 @@
 //! The record of a lab that is kept: what `start` needs besides the lab file and the data.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use durable::seal::{self, Damage, Flaw, Seal};
+use lab_file::model::Lab;
+use lab_plan::Plan;
 use serde::{Deserialize, Serialize};
 
-use crate::{Backend, LabError, LabFolder};
+use crate::{Backend, LabError, LabFolder, env_files};
 
-/// The version of the format of a kept lab's folder. Format 1 has no seals.
-const FORMAT: u32 = 2;
+/// The version of the format of a kept lab's folder. Format 1 has no seals, and format 2 no
+/// updates.
+const FORMAT: u32 = 3;
+/// The name of the record in the folder of a lab or a snapshot.
+pub(super) const FILE: &str = "kept.json";
 /// The name to which the files that protect a lab's data are renamed when it is to be deleted.
 const DISCARDED: &str = "discarded";
 
@@ -41,6 +47,17 @@ pub enum State {
     Stopped,
 }
 
+/// The next step of an update. If nothing carries it out, the lab goes back to its state before.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Trial {
+    /// The cluster starts without its programs, and changed properties are set.
+    Configure,
+    /// The lab starts, and its published ports lead nowhere until it is ready. So going back loses
+    /// nothing that was acknowledged through them.
+    Start,
+}
+
 /// The content of `kept.json`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Record {
@@ -54,6 +71,16 @@ pub struct Record {
     pub(crate) ports: Vec<u16>,
     /// What the last stop could not do in order.
     pub warnings: Vec<String>,
+    /// The step of an update that has not ended.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub trial: Option<Trial>,
+    /// All variables of each machine that has `env-files`, as `up` has read them.
+    #[serde(default)]
+    pub(crate) environments: BTreeMap<String, BTreeMap<String, String>>,
+    /// The machines whose directory may be on an own disk, if the lab has been updated. The
+    /// workloads decide that when a lab is built, and the data must not move when they change.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) data_machines: Option<BTreeSet<String>>,
 }
 
 impl Record {
@@ -64,7 +91,36 @@ impl Record {
             state: State::Building,
             ports: Vec::new(),
             warnings: Vec::new(),
+            trial: None,
+            environments: BTreeMap::new(),
+            data_machines: None,
         }
+    }
+
+    /// Reads the `env-files` of a plan, and keeps the variables.
+    pub(crate) fn read_environments(&mut self, plan: &Plan) -> Result<(), LabError> {
+        let with_files = plan.machines();
+        for machine in with_files.filter(|it| !it.software.environment_files.is_empty()) {
+            let variables = env_files::environment(plan, machine).map_err(LabError::Missing)?;
+            self.environments.insert(machine.name.clone(), variables);
+        }
+        Ok(())
+    }
+
+    /// Plans a lab as this record keeps it.
+    pub(crate) fn plan(&self, lab: &Lab) -> Result<Plan, LabError> {
+        let mut plan = Plan::new(lab)?;
+        let members = plan.members.iter_mut().map(|it| &mut it.machine);
+        for machine in members.chain(&mut plan.others) {
+            if let Some(variables) = self.environments.get(&machine.name) {
+                machine.software.environment.clone_from(variables);
+                machine.software.environment_files.clear();
+            }
+        }
+        if let Some(machines) = &self.data_machines {
+            plan.programs.data_machines.clone_from(machines);
+        }
+        Ok(plan)
     }
 
     /// Reads the record of a lab; `None` if the lab is not kept.
@@ -72,7 +128,19 @@ impl Record {
     /// # Errors
     /// The file is damaged, or of a later release.
     pub fn read(folder: &LabFolder) -> Result<Option<Self>, LabError> {
-        let path = folder.record();
+        let read = match Self::read_in(folder.path()) {
+            Err(Damage {
+                flaw: Flaw::Missing,
+                ..
+            }) if !was_kept(folder) => Ok(None),
+            read => read.map(Some),
+        };
+        read.map_err(LabError::DamagedLab)
+    }
+
+    /// Reads the record in the folder of a lab or a snapshot.
+    pub(super) fn read_in(folder: &Path) -> Result<Self, Damage> {
+        let path = folder.join(FILE);
         let parse = |bytes: &[u8]| {
             let invalid = |why: serde_json::Error| Flaw::Invalid(why.to_string());
             let document: serde_json::Value = serde_json::from_slice(bytes).map_err(invalid)?;
@@ -86,16 +154,13 @@ impl Record {
                 _ => serde_json::from_value(document).map_err(invalid),
             }
         };
-        let read = match fs::read(&path) {
-            Ok(bytes) => parse(&bytes).map(Some).map_err(|it| it.of(&path)),
-            Err(error) if error.kind() == io::ErrorKind::NotFound && !was_kept(folder) => Ok(None),
-            Err(error) => Err(Damage::reading(&path)(error)),
-        };
-        read.map_err(LabError::DamagedLab)
+        let bytes = fs::read(&path).map_err(Damage::reading(&path))?;
+        parse(&bytes).map_err(|it| it.of(&path))
     }
 
-    pub(crate) fn write(&self, folder: &LabFolder) -> Result<(), LabError> {
-        let path = folder.record();
+    /// Writes the record into the folder of a lab or a snapshot.
+    pub(crate) fn write(&self, folder: &Path) -> Result<(), LabError> {
+        let path = folder.join(FILE);
         let text = serde_json::to_vec_pretty(self).map_err(io::Error::from);
         let written = text.and_then(|it| Seal::write(Seal::Whole, &path, &it));
         written.map_err(LabError::path("write to", &path))
@@ -128,7 +193,7 @@ impl Record {
         change(&mut record);
         match record == before {
             true => Ok(()),
-            false => record.write(folder),
+            false => record.write(folder.path()),
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Snapshots of a kept lab: copies of its data, in its own folder.
+//! Snapshots of a kept lab: copies of its data and its description, in its own folder.
 //!
 //! A copy is made under a temporary name, synced, and then renamed. So a full disk or a kill leaves
 //! the lab and its snapshots as they were, or as the command would have left them.
@@ -9,15 +9,27 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::SystemTime;
 
-use super::{Kept, integrity, inventory, size_of};
+use super::{Kept, integrity, inventory, record, size_of};
 use crate::{LabError, LabFolder, docker};
 
 /// The entries of a lab's folder that hold its data.
 const DATA: [&str; 4] = ["nodes", "arrays", "directory", "mounts"];
-/// The name of a copy that is not complete, or is being deleted.
+/// The entries that describe it. A file comes before its seal.
+const DESCRIPTION: [&str; 5] = [
+    integrity::LAB_FILE,
+    "lab.yaml.seal",
+    integrity::SCRIPTS,
+    record::FILE,
+    "kept.json.seal",
+];
+/// The name of a copy that is not complete.
 const INCOMPLETE: &str = "incomplete";
+/// The name of a snapshot that is being deleted.
+const DELETED: &str = "deleted";
 /// The name of a complete copy whose entries are to replace those of the lab.
 const RESTORING: &str = "restoring";
+/// The name of the description of those snapshots that have none.
+const ORIGINAL: &str = "original";
 const NAME_MAX: usize = 64;
 
 /// A saved state of a lab.
@@ -71,7 +83,8 @@ impl Snapshot {
 }
 
 impl Kept {
-    /// Saves the data of the lab, which must be stopped, as a snapshot that does not exist yet.
+    /// Saves the lab, which must be stopped and settled, as a snapshot. One of that name is
+    /// replaced.
     ///
     /// # Errors
     /// The lab is damaged, the disk is full, or the container engine fails. Nothing has changed
@@ -80,18 +93,21 @@ impl Kept {
         self.verify()?;
         self.folder.make_private()?;
         let (snapshots, lab) = (self.folder.snapshots(), self.folder.path());
-        let saved = self.copy(lab, &DATA).and_then(|copy| {
+        let sources = DATA.iter().chain(&DESCRIPTION).map(|it| lab.join(it));
+        let saved = self.copy(sources).and_then(|copy| {
             docker::kept::save(&self.folder, &copy)?;
             let named = inventory::write(&copy)
                 .and_then(|()| platform::create_private_folder(&snapshots))
                 .and_then(|()| durable::sync_all(&copy))
+                .and_then(|()| self.discard(name))
                 .and_then(|()| durable::rename(&copy, &snapshots.join(name)));
             named.map_err(LabError::path("write to", &snapshots))
         });
         saved.and(self.remove_unused())
     }
 
-    /// Replaces the lab's data by that of a snapshot. It stops the lab once it has a whole copy.
+    /// Replaces the lab's data and description by those of a snapshot. It stops the lab once it has
+    /// a whole copy.
     ///
     /// # Errors
     /// The snapshot is damaged, the disk is full, or the container engine has lost the snapshot's
@@ -99,21 +115,56 @@ impl Kept {
     pub fn restore(&self, name: &str) -> Result<(), LabError> {
         let snapshot = self.folder.snapshots().join(name);
         inventory::verify(&snapshot).map_err(LabError::DamagedSnapshot)?;
-        integrity::verify(&self.folder, &snapshot, LabError::DamagedSnapshot)?;
-        docker::kept::check(&snapshot)?;
-        let restored = self.copy(&snapshot, &all_data()).and_then(|copy| {
+        let present = integrity::description(&self.folder)?;
+        let source = self.describing(&snapshot);
+        let saved = integrity::description_in(&source, LabError::DamagedSnapshot)?;
+        integrity::verify(&saved, &snapshot).map_err(LabError::DamagedSnapshot)?;
+        docker::kept::check(&self.folder, &snapshot)?;
+        let data = all_data().map(|it| snapshot.join(it));
+        let restored = self.copy(data.chain(DESCRIPTION.map(|it| source.join(it))));
+        let restored = restored.and_then(|copy| {
             // What the snapshot lacks must not stay in the lab either.
             for entry in DATA.map(|it| copy.join(it)) {
                 fs::create_dir_all(&entry).map_err(LabError::path("create", &entry))?;
             }
+            saved.following(&present, None).write(&copy)?;
             self.stop()?;
-            finish_restore(&self.folder)?;
-            let restoring = self.folder.path().join(RESTORING);
-            let named = durable::sync_all(&copy).and_then(|()| durable::rename(&copy, &restoring));
-            named.map_err(LabError::path("write to", &restoring))?;
-            finish_restore(&self.folder)
+            self.take_over(&copy)
         });
         restored.and(self.remove_incomplete())
+    }
+
+    /// Replaces the entries of the stopped lab by those of a whole copy, as one step.
+    pub(super) fn take_over(&self, copy: &Path) -> Result<(), LabError> {
+        finish_restore(&self.folder)?;
+        let restoring = self.folder.path().join(RESTORING);
+        let named = durable::sync_all(copy).and_then(|()| durable::rename(copy, &restoring));
+        named.map_err(LabError::path("write to", &restoring))?;
+        finish_restore(&self.folder)
+    }
+
+    /// Returns the folder with the description of a snapshot. One of format 1 or 2 has none of its
+    /// own, and is from before the lab's first update.
+    fn describing(&self, snapshot: &Path) -> PathBuf {
+        let lab = self.folder.path();
+        let others = [snapshot.to_owned(), lab.join(ORIGINAL)];
+        let found = others.into_iter().find(|it| it.join(record::FILE).exists());
+        found.unwrap_or_else(|| lab.to_owned())
+    }
+
+    /// Keeps the lab's description for the snapshots that have none, before it changes.
+    pub(super) fn keep_original(&self) -> Result<(), LabError> {
+        let lab = self.folder.path();
+        let snapshots = Snapshot::all(&self.folder);
+        if snapshots.iter().all(|it| self.describing(&it.path) != lab) {
+            return Ok(());
+        }
+        let (copy, original) = (
+            self.copy(DESCRIPTION.map(|it| lab.join(it)))?,
+            lab.join(ORIGINAL),
+        );
+        let named = durable::sync_all(&copy).and_then(|()| durable::rename(&copy, &original));
+        named.map_err(LabError::path("write to", &original))
     }
 
     /// Deletes a snapshot.
@@ -122,18 +173,34 @@ impl Kept {
     /// Its files or images cannot be removed.
     pub fn delete(&self, name: &str) -> Result<(), LabError> {
         self.remove_incomplete()?;
-        let snapshot = self.folder.snapshots().join(name);
-        let renamed = durable::rename(&snapshot, &self.incomplete());
-        renamed.map_err(LabError::path("remove", &snapshot))?;
+        let discarded = self.discard(name);
+        discarded.map_err(LabError::path(
+            "remove",
+            &self.folder.snapshots().join(name),
+        ))?;
         self.remove_unused()
     }
 
-    fn incomplete(&self) -> PathBuf {
-        self.folder.path().join(INCOMPLETE)
+    /// Takes a snapshot off the list, if it exists.
+    fn discard(&self, name: &str) -> io::Result<()> {
+        let snapshot = self.folder.snapshots().join(name);
+        match snapshot.exists() {
+            true => durable::rename(&snapshot, &self.folder.path().join(DELETED)),
+            false => Ok(()),
+        }
     }
 
-    fn remove_incomplete(&self) -> Result<(), LabError> {
-        remove_folder(&self.incomplete())
+    /// Creates the empty folder in which a copy is made.
+    pub(super) fn begin_copy(&self) -> Result<PathBuf, LabError> {
+        self.remove_incomplete()?;
+        let to = self.folder.path().join(INCOMPLETE);
+        fs::create_dir(&to).map_err(LabError::path("create", &to))?;
+        Ok(to)
+    }
+
+    pub(super) fn remove_incomplete(&self) -> Result<(), LabError> {
+        remove_folder(&self.folder.path().join(INCOMPLETE))?;
+        remove_folder(&self.folder.path().join(DELETED))
     }
 
     /// Removes an incomplete copy, and the images that neither the lab nor a snapshot has.
@@ -147,13 +214,11 @@ impl Kept {
         docker::kept::remove_unused_images(&self.folder, &users)
     }
 
-    /// Copies these entries of a folder, and returns the incomplete copy. Owners, links and the
-    /// holes of sparse files are kept, and a file system that can share blocks does.
-    fn copy(&self, from: &Path, entries: &[&str]) -> Result<PathBuf, LabError> {
-        self.remove_incomplete()?;
-        let (to, sources) = (self.incomplete(), entries.iter().map(|it| from.join(it)));
+    /// Copies those of the `sources` that exist, and returns the incomplete copy. Owners, links and
+    /// the holes of sparse files are kept, and a file system that can share blocks does.
+    fn copy(&self, sources: impl IntoIterator<Item = PathBuf>) -> Result<PathBuf, LabError> {
+        let (to, sources) = (self.begin_copy()?, sources.into_iter());
         let run = || {
-            fs::create_dir(&to)?;
             let mut cp = Command::new("cp");
             cp.args(["--archive", "--reflink=auto", "--"]);
             cp.args(sources.filter(|it| it.exists())).arg(&to);
@@ -167,12 +232,13 @@ impl Kept {
                 )),
             }
         };
-        run().map_err(LabError::path("copy", from)).map(|()| to)
+        let copied = run().map_err(LabError::path("make a copy in", self.folder.path()));
+        copied.map(|()| to)
     }
 }
 
-fn all_data() -> Vec<&'static str> {
-    [&DATA[..], &[docker::kept::FOLDER]].concat()
+fn all_data() -> impl Iterator<Item = &'static str> {
+    DATA.into_iter().chain([docker::kept::FOLDER])
 }
 
 pub(super) fn is_restoring(folder: &LabFolder) -> bool {
@@ -186,12 +252,17 @@ pub(super) fn finish_restore(folder: &LabFolder) -> Result<(), LabError> {
         return Ok(());
     }
     if restoring.join(docker::kept::FOLDER).exists() {
-        docker::remove_containers(folder.uid())?;
+        docker::kept::remove_replaced(folder, &restoring)?;
     }
-    for entry in all_data() {
+    for entry in all_data().chain(DESCRIPTION) {
         let (new, old) = (restoring.join(entry), folder.path().join(entry));
-        if new.exists() {
+        if new.is_dir() {
             remove_folder(&old)?;
+        } else if new.exists() {
+            // A file of format 1 comes without a seal.
+            durable::seal::remove(&old).map_err(LabError::path("remove the seal of", &old))?;
+        }
+        if new.exists() {
             durable::rename(&new, &old).map_err(LabError::path("write to", &old))?;
         }
     }
@@ -224,7 +295,9 @@ mod tests {
             has_nics: false,
             file_directory: None,
         };
-        crate::kept::Record::new(settings).write(&folder).unwrap();
+        crate::kept::Record::new(settings)
+            .write(folder.path())
+            .unwrap();
         let kept = Kept::lock(&folder).unwrap();
         fs::create_dir_all(folder.path().join("nodes/a")).unwrap();
         write(&kept, text);
@@ -265,7 +338,9 @@ mod tests {
             let root = tempfile::tempdir().unwrap();
             let kept = lab_with(root.path(), "old");
             let lab = kept.folder.path();
-            let copy = kept.copy(lab, &DATA[done..]).unwrap();
+            let copy = kept
+                .copy(DATA[done..].iter().map(|it| lab.join(it)))
+                .unwrap();
             fs::rename(copy, lab.join(RESTORING)).unwrap();
             for entry in &DATA[done..] {
                 fs::write(lab.join(entry).join("file"), "new").unwrap();

@@ -19,8 +19,11 @@ const POLL: Duration = Duration::from_millis(10);
 /// The interval of messages while the lab waits for a machine.
 const PROGRESS_EVERY: Duration = Duration::from_secs(5);
 
-/// How long a shutdown waits for a machine's command, as `docker stop` does.
-const STOP_MAX: Duration = Duration::from_secs(10);
+/// Returns how long a shutdown waits for a machine's command; by default as `docker stop` does.
+pub(super) fn grace_period(machine: &lab_plan::Machine) -> Duration {
+    let given = machine.software.stop_grace_period;
+    given.unwrap_or(Duration::from_secs(10))
+}
 
 /// The machines that have commands of their own, by station number.
 #[derive(Debug, Default)]
@@ -136,22 +139,31 @@ impl Live {
     }
 
     /// Sends the commands of these machines their stop signal, and waits for them to end. The lab
-    /// goes on serving the other machines meanwhile.
-    pub(super) fn stop_commands(&mut self, stations: impl Iterator<Item = usize>) {
-        let booted = stations.filter_map(|it| Some((it, self.boots.running.remove(&it)?)));
-        let mut booted = Vec::from_iter(booted);
-        booted.iter().for_each(|it| it.1.stop());
-        let until = Instant::now() + STOP_MAX;
-        while booted.iter().any(|it| it.1.runs()) && Instant::now() < until {
+    /// goes on serving the other machines meanwhile. Returns a line for each that has to be killed.
+    pub(super) fn stop_commands(&mut self, stations: impl Iterator<Item = usize>) -> Vec<String> {
+        let stopping = |station| {
+            let machine = self.state.plan.machines().nth(station)?;
+            let booted = self.boots.running.remove(&station)?;
+            booted.stop();
+            Some((machine.name.clone(), grace_period(machine), booted))
+        };
+        let mut waiting = Vec::from_iter(stations.filter_map(stopping));
+        let (began, mut killed) = (Instant::now(), Vec::new());
+        loop {
+            waiting.retain(|(_, _, booted)| booted.runs());
+            for (name, grace, _) in
+                waiting.extract_if(.., |(_, grace, _)| began.elapsed() >= *grace)
+            {
+                killed.push(format!(
+                    "{name} has a command that is killed {} after its stop signal",
+                    lab_file::span_text(grace)
+                ));
+            }
+            if waiting.is_empty() {
+                killed.iter().for_each(|it| self.note_step(it));
+                return killed;
+            }
             self.run(self.clock.mono() + POLL * self.clock.speed());
-        }
-        booted.retain(|it| it.1.runs());
-        for (station, _) in booted {
-            let name = self.state.plan.names.of_machine(station);
-            let limit = lab_file::span_text(STOP_MAX);
-            self.note_step(&format!(
-                "{name} has a command that is killed {limit} after its stop signal"
-            ));
         }
     }
 

@@ -1,28 +1,18 @@
-//! Stops a kept lab in order, and gives a resumed one the state of its machines back.
+//! Keeps the state of a lab's machines, and gives it back to a resumed lab.
 
 use std::fs;
 use std::path::PathBuf;
 use std::sync::OnceLock;
 use std::sync::mpsc::Sender;
-use std::time::{Duration, Instant};
 
-use base::restype::Runner;
-use base::{NodeId, ResourceState};
+use base::NodeId;
 use bottom::txlog::FileName;
 use durable::seal::Seal;
-use lab_backend::{Backend, machines};
 
 use super::Live;
 use super::input::Input;
 use crate::LabError;
-use crate::kept::{self, Record, State};
-
-/// How long the cluster services may take to stop, in real time.
-const STOP_MAX: Duration = Duration::from_secs(120);
-/// How long a stop waits for network names, and how long none of them must have been starting.
-const NAMES_MAX: Duration = Duration::from_secs(10);
-const CALM: Duration = Duration::from_millis(250);
-const POLL: Duration = Duration::from_millis(50);
+use crate::kept::{self, Record, State, Trial};
 
 /// The file in a node's folder with its release, if that is not the one of the lab file.
 pub(crate) const RELEASE: &str = "release";
@@ -62,6 +52,16 @@ impl Live {
             record.ports = self.ports.iter().map(|it| it.1.port.host.port()).collect();
         })?;
         INBOX.get_or_init(|| self.sender.clone());
+        Ok(())
+    }
+
+    /// Records that this step of an update has succeeded.
+    pub(crate) fn end_trial(&mut self) -> Result<(), LabError> {
+        let next = (self.trial == Some(Trial::Configure)).then_some(Trial::Start);
+        Record::update(&self.folder, |it| it.trial = next)?;
+        self.is_asked_to_stop |= next.is_some();
+        self.trial = next;
+        self.update_ports();
         Ok(())
     }
 
@@ -117,60 +117,5 @@ impl Live {
             machine.version = release.unwrap_or(machine.version);
             machine.evicted = !is_member;
         }
-    }
-
-    /// Lets network names finish their start. One that is stopped between creating its computer
-    /// object and storing that in the cluster database never comes online again.
-    fn await_names(&mut self) {
-        let (mut calm_since, until) = (Instant::now(), Instant::now() + NAMES_MAX);
-        while self.plan.directory.is_some() && calm_since.elapsed() < CALM && Instant::now() < until
-        {
-            self.run(self.now() + POLL * self.clock.speed());
-            let is_network = |id| {
-                let resource = self.plan.model.resources.get(id);
-                resource.is_some_and(|it| it.kind().runner() == Runner::Network)
-            };
-            let snapshots = self.awake().iter().filter_map(|it| self.snapshot(it));
-            let mut states = snapshots.flat_map(|it| &it.running);
-            if states.any(|(id, state)| *state == ResourceState::OnlinePending && is_network(id)) {
-                calm_since = Instant::now();
-            }
-        }
-    }
-
-    /// Shuts all machines down: first their cluster services, as Stop-Cluster does, and then their
-    /// own commands. Dropping the lab ends the rest.
-    pub(crate) fn stop_in_order(&mut self) -> Result<(), LabError> {
-        self.await_names();
-        let mut warnings = Vec::new();
-        let until = Instant::now() + STOP_MAX;
-        // A service that loses quorum is started again, so the request is repeated.
-        while !self.those(|it| it.runs).is_empty() && Instant::now() < until {
-            for node in self.those(|it| it.frozen).iter() {
-                let _stays_frozen = machines::thaw(self, node);
-            }
-            for node in self.those(|it| it.runs && !it.stopping).iter() {
-                machines::stop(self, node);
-            }
-            self.run(self.now() + POLL * self.clock.speed());
-        }
-        for node in self.those(|it| it.powered).iter() {
-            if self.state.machines[node.index()].runs {
-                warnings.push(format!(
-                    "the cluster service of {} did not stop within {}, and was killed",
-                    self.state.plan.names.of_node(node),
-                    lab_file::span_text(STOP_MAX)
-                ));
-            }
-            // This also cancels a start that is due.
-            machines::stop(self, node);
-        }
-        let stations = 0..self.state.plan.machines().count();
-        self.stop_commands(stations.clone());
-        for station in stations {
-            self.own_disks.shutting_down.insert(station);
-            self.power_own_disk_off(station);
-        }
-        Record::update(&self.folder, |it| it.warnings = warnings)
     }
 }

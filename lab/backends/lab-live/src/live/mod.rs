@@ -40,6 +40,7 @@ mod reservations;
 pub(crate) mod resolver;
 mod server;
 mod setup;
+mod stopping;
 mod targets;
 mod time;
 mod told;
@@ -66,6 +67,7 @@ use setup::{begin, begin_again, lock_again, make_folder};
 use targets::TargetProcess;
 
 use crate::gate::{self, Gate};
+use crate::kept::{Record, Trial};
 use crate::ledger::{Ledger, LedgerEntry};
 use crate::load::LoadMonitor;
 use crate::machine::{Machine, Machines};
@@ -77,6 +79,9 @@ use crate::{LabError, LabFolder, external, requirements};
 pub(crate) use keeping::RELEASE;
 pub use keeping::ask_to_stop;
 pub use options::{Backend, LiveOptions};
+pub(crate) use publishing::ports_of;
+pub(crate) use setup::write_scripts;
+pub(crate) use stopping::longest_stop;
 pub(crate) use targets::{disk_file, iqn};
 use time::Later;
 use watchers::Watcher;
@@ -133,6 +138,8 @@ pub struct Live {
     is_kept: bool,
     /// Whether the lab continues with the data of an earlier daemon.
     pub(crate) is_resumed: bool,
+    /// The step of an update that this start is.
+    pub(crate) trial: Option<Trial>,
     /// The members that were resumed without a cluster database.
     pub(crate) blank_members: BTreeSet<NodeId>,
     pub(crate) is_asked_to_stop: bool,
@@ -187,6 +194,7 @@ impl Live {
     ) -> Result<Self, LabError> {
         let span = tracing::info_span!("lab", name = plan.lab, uid = %folder.uid()).entered();
         let external = external::check(&plan, &folder, options.progress)?;
+        let trial = Record::read(&folder)?.and_then(|it| it.trial);
         let (sender, inbox) = mpsc::channel();
         let clock = Clock::start().at_speed(options.speed);
         let checks = Checks::new(plan.members.len());
@@ -238,6 +246,7 @@ impl Live {
             mounts,
             is_kept: false,
             is_resumed,
+            trial,
             blank_members: BTreeSet::new(),
             is_asked_to_stop: false,
             _span: span,
@@ -269,7 +278,9 @@ impl Live {
             self.state.checkers.keep(|name| name != "reservation");
         }
         self.publish_ports()?;
-        self.boot_all(wanted)?;
+        if self.trial != Some(Trial::Configure) {
+            self.boot_all(wanted)?;
+        }
         self.start_all()
     }
 
@@ -363,14 +374,7 @@ impl Live {
 
 /// Checks that a lab can run here, and completes its plan.
 fn prepare(plan: &mut Plan, options: &LiveOptions, folder: &LabFolder) -> Result<(), LabError> {
-    if let Some(what) = plan.only_simulated {
-        let backend = options.backend.label();
-        return Err(LabError::NotHere { backend, what });
-    }
-    let missing = requirements::missing(plan, options.backend, &options.program, folder.path());
-    if !missing.is_empty() {
-        return Err(LabError::Missing(missing.join("\n")));
-    }
+    requirements::check(plan, options.backend, &options.program, folder.path())?;
     rhs::family::adopt();
     if !plan.programs.scripts.is_empty() {
         plan.programs.lab_directory = Some(folder.scripts());

@@ -5,6 +5,8 @@ use std::net::Ipv4Addr;
 use admin_api::status::PortStatus;
 use base::{GroupId, GroupState};
 use lab_backend::observation::Observer;
+use lab_file::model::Port;
+use lab_plan::Plan;
 
 use super::{Backend, Live};
 use crate::kept::Record;
@@ -18,22 +20,31 @@ pub(super) enum Publisher {
     Role(GroupId),
 }
 
-impl Live {
-    pub(super) fn publish_ports(&mut self) -> Result<(), LabError> {
-        let plan = &self.state.plan;
-        let of_machines = plan.machines().enumerate().flat_map(|(station, it)| {
-            it.software
-                .ports
-                .iter()
-                .map(move |port| (Publisher::Machine(station), &it.name, *port))
-        });
-        let of_roles = plan.programs.role_ports.iter().filter_map(|(name, port)| {
+/// Iterates over the ports of a lab, each after the name of its machine or role.
+pub(crate) fn ports_of(plan: &Plan) -> impl Iterator<Item = (&String, Port)> {
+    publishers(plan).map(|(_, name, port)| (name, port))
+}
+
+fn publishers(plan: &Plan) -> impl Iterator<Item = (Publisher, &String, Port)> {
+    let of_machines = plan.machines().enumerate().flat_map(|(station, it)| {
+        it.software
+            .ports
+            .iter()
+            .map(move |port| (Publisher::Machine(station), &it.name, *port))
+    });
+    let of_roles =
+        plan.programs.role_ports.iter().filter_map(|(name, port)| {
             Some((Publisher::Role(plan.names.group(name)?), name, *port))
         });
+    of_machines.chain(of_roles)
+}
+
+impl Live {
+    pub(super) fn publish_ports(&mut self) -> Result<(), LabError> {
         let shares_network = self.options.backend == Backend::Local && !self.options.expose_tun;
         let record = Record::read(&self.folder)?;
         let mut earlier = record.iter().flat_map(|it| &it.ports);
-        for (publisher, name, port) in of_machines.chain(of_roles) {
+        for (publisher, name, port) in publishers(&self.state.plan) {
             // A port that the system has chosen is taken again if it is still free.
             let mut again = port;
             again
@@ -71,12 +82,8 @@ impl Live {
                 )
             }
         };
-        if self
-            .state
-            .machines
-            .get(station)
-            .is_some_and(|it| !it.powered)
-        {
+        let machine = self.state.machines.get(station);
+        if machine.is_some_and(|it| !it.powered) || self.trial.is_some() {
             return None;
         }
         let machine = self.state.plan.machines().nth(station)?;

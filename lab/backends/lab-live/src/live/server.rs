@@ -259,6 +259,10 @@ impl Server {
         self.tell(Request::OwnDiskFails(fails));
     }
 
+    pub(super) fn ask_to_vacate(&self) {
+        self.tell(Request::Vacate);
+    }
+
     pub(super) fn end_hosts(&self) {
         self.tell(Request::EndHosts);
     }

@@ -3,6 +3,7 @@
 
 use std::fs;
 use std::io::{self, Write};
+use std::path::Path;
 use std::time::Duration;
 
 use lab_plan::Plan;
@@ -36,7 +37,9 @@ pub(super) fn begin(
             has_nics: options.expose_tun,
             file_directory: plan.programs.file_directory.clone(),
         };
-        Record::new(settings).write(folder)?;
+        let mut record = Record::new(settings);
+        record.read_environments(plan)?;
+        record.write(folder.path())?;
     }
     let at = folder.ledger();
     let mut ledger = Ledger::create(&at, gate).map_err(LabError::path("write to", &at))?;
@@ -88,19 +91,23 @@ fn write_files(plan: &Plan, folder: &LabFolder) -> Result<(), LabError> {
     for folder in [folder.path().join("logs"), folder.sockets()] {
         fs::create_dir(&folder).map_err(LabError::path("make", &folder))?;
     }
-    if let Some(directory) = &plan.programs.lab_directory {
-        for (name, text) in &plan.programs.scripts {
-            let written = fs::create_dir_all(directory)
-                .and_then(|()| platform::create_script(&directory.join(name), text));
-            written.map_err(LabError::path("write to", directory))?;
-        }
-    }
+    write_scripts(plan, &folder.scripts())?;
     crate::chap::create(plan, &folder.chap_file())?;
     let image = plan.checkpoint().image();
     for member in &plan.members {
         // A spare server, which is not in the cluster at first, gets its database when it is added.
         let image = member.spare.as_ref().map_or(image.as_slice(), |_| &[]);
         server::install(&folder.node(&member.machine.name), image)?;
+    }
+    Ok(())
+}
+
+/// Writes the scripts of a built-in lab into a directory.
+pub(crate) fn write_scripts(plan: &Plan, directory: &Path) -> Result<(), LabError> {
+    for (name, text) in &plan.programs.scripts {
+        let written = fs::create_dir_all(directory)
+            .and_then(|()| platform::create_script(&directory.join(name), text));
+        written.map_err(LabError::path("write to", directory))?;
     }
     Ok(())
 }

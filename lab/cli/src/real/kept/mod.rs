@@ -1,8 +1,10 @@
 //! `looksalive stop` and `start`, and finding the labs that are kept.
 
 mod recognition;
+mod update;
 
 use std::process::Command;
+use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::{Duration, Instant};
 
 use admin_server::access::Folder;
@@ -10,8 +12,8 @@ use admin_server::access::client::{self, Found};
 use anyhow::Context;
 use clap::Args;
 use lab_file::model::Lab;
-use lab_live::LabFolder;
 use lab_live::kept::{Kept, Record, Snapshot, State};
+use lab_live::{LabError, LabFolder};
 
 use super::daemon;
 use crate::arguments::variables::Variables;
@@ -22,6 +24,11 @@ use crate::terminal::exit::Exit;
 use crate::terminal::format::Format;
 use crate::terminal::output;
 pub(crate) use recognition::{recognise, take_turn};
+
+/// How long a command waits for another one that is at work on the same lab.
+const TURN_MAX: Duration = Duration::from_secs(1_800);
+/// The interval of messages while a lab stops.
+const PROGRESS_EVERY: Duration = Duration::from_secs(10);
 
 /// Shut a lab down in order, and keep its data for `start`
 #[derive(Debug, Args)]
@@ -84,10 +91,53 @@ pub(super) fn stop(kept: &Kept, lab: &Found) -> anyhow::Result<()> {
     if lab.is_running {
         output::error(&format!("stopping {}", lab.name));
     }
-    for warning in kept.stop()? {
+    let (alive, stopped) = mpsc::channel::<()>();
+    std::thread::spawn(move || {
+        while stopped.recv_timeout(PROGRESS_EVERY) == Err(RecvTimeoutError::Timeout) {
+            output::error("waiting for its programs to end");
+        }
+    });
+    let warnings = kept.stop()?;
+    drop(alive);
+    for warning in warnings {
         output::error(&format!("warning: {warning}"));
     }
     Ok(())
+}
+
+/// Takes a lab's lock as soon as no other command has it. That of a killed command outlasts it for
+/// as long as its copy takes.
+fn await_lock(lab: &Found) -> anyhow::Result<Kept> {
+    let (began, mut is_announced) = (Instant::now(), false);
+    loop {
+        match Kept::lock(&folder(lab)) {
+            Err(LabError::Busy) if began.elapsed() < TURN_MAX => {}
+            locked => return Ok(locked?),
+        }
+        if !std::mem::replace(&mut is_announced, true) {
+            output::error(&format!("waiting for another command on {}", lab.name));
+        }
+        std::thread::sleep(Duration::from_millis(100));
+    }
+}
+
+/// Completes a restore, or undoes an update, that has not ended.
+pub(super) fn settle(kept: &Kept) -> anyhow::Result<()> {
+    if kept.settle()? {
+        output::error("the update has not succeeded, so the snapshot `before-update` is restored");
+    }
+    Ok(())
+}
+
+/// Returns the command that runs a kept lab; with a `timeout`, it waits for the roles.
+fn daemon_of(kept: &Kept, timeout: Option<Duration>) -> anyhow::Result<Command> {
+    let program = std::env::current_exe().context("cannot find the looksalive executable")?;
+    let mut daemon = Command::new(program);
+    daemon.args(["start", kept.folder().uid().as_str(), "--keep"]);
+    if let Some(timeout) = timeout {
+        daemon.args(["--wait", "--timeout", &lab_file::span_text(timeout)]);
+    }
+    Ok(daemon)
 }
 
 impl Start {
@@ -104,32 +154,29 @@ impl Start {
         if let Ok(text) = std::fs::read(lab.folder.lab_file()) {
             output::upgrade_note(&lab_file::check(&lab.name, &text));
         }
-        self.starting.ensure_runs(&lab)
+        let kept = await_lock(&lab)?;
+        lab_live::docker::check_engine(kept.folder())?;
+        settle(&kept)?;
+        self.starting.ensure_runs(&kept, &client::probe(lab.folder))
     }
 }
 
 impl Starting {
     /// Starts a lab unless it runs, and prints its state.
-    fn ensure_runs(&self, lab: &Found) -> anyhow::Result<Exit> {
-        let kept = Kept::lock(&folder(lab))?;
+    fn ensure_runs(&self, kept: &Kept, lab: &Found) -> anyhow::Result<Exit> {
         if lab.answers && !kept.has_lost_containers() {
             return self.report_running(lab);
         }
         if lab.is_running {
-            stop(&kept, lab)?;
+            stop(kept, lab)?;
         }
-        self.start(&kept)
+        self.start(kept)
     }
 
-    /// Starts a lab that has no daemon.
+    /// Starts a lab that has no daemon, and is settled.
     pub(super) fn start(&self, kept: &Kept) -> anyhow::Result<Exit> {
         kept.verify()?;
-        let program = std::env::current_exe().context("cannot find the looksalive executable")?;
-        let mut daemon = Command::new(program);
-        daemon.args(["start", kept.folder().uid().as_str(), "--keep"]);
-        if self.wait {
-            daemon.args(["--wait", "--timeout", &lab_file::span_text(self.timeout)]);
-        }
+        let daemon = daemon_of(kept, self.wait.then_some(self.timeout))?;
         up::launch(daemon, self.format, up::Launch::Resume)
     }
 
