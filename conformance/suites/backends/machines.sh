@@ -6,10 +6,11 @@
 #   domain      kinit and smbclient; as root on both backends
 #   demo        the lab web-server is reached from this computer through a failover
 #   kept        a lab is whole after stop, SIGTERM, kill -9, a restart of the engine and a restore
+#   updates     a database keeps its rows through ten updates, also killed and failed ones
 #   images      small images see the same under `docker run` and in a lab
 #   egress      a way out of the lab, to a server in a namespace of the suite's own
 #   share       a clustered share under load, after a power-off and without its reservation
-#   write-back  an own disk keeps what is older than 30 s at a power-off
+#   write-back  own and clustered disks keep what is older than 30 s at a power-off
 #
 # A member is only in the engine's group. It gets what distributions have by default, shared mounts
 # and devices for everybody, in namespaces with an engine of the suite's own. That engine would
@@ -134,6 +135,8 @@ part_demo() {
 
 # shellcheck source=conformance/suites/backends/machines/kept.sh
 . "$here/machines/kept.sh"
+# shellcheck source=conformance/suites/backends/machines/updates.sh
+. "$here/machines/updates.sh"
 # shellcheck source=conformance/suites/backends/machines/images.sh
 . "$here/machines/images.sh"
 # shellcheck source=conformance/suites/backends/machines/egress.sh

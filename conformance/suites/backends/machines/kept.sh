@@ -98,7 +98,7 @@ keep_on() {
         start --wait --timeout 1s
     "$program" fault n3 power-on
     check "until that is back" exits 0 'already up' start --wait --timeout 5m
-    check "up names a change" exits 64 'at speed 1' up "$@" --speed 2
+    check "up names a change" exits 0 'the speed' up "$@" --speed 2 --dry-run
     check "stop" exits 0 'is stopped' stop
     check "PostgreSQL has shut down" grep -r 'database system is shut down' \
         "$LOOKSALIVE_STATE"/*/logs

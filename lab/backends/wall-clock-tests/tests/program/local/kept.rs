@@ -27,7 +27,7 @@ pub(crate) fn does(bench: &Bench, arguments: &[&str]) -> String {
     ends_with(bench, 0, arguments)
 }
 
-fn ends_with(bench: &Bench, code: i32, arguments: &[&str]) -> String {
+pub(crate) fn ends_with(bench: &Bench, code: i32, arguments: &[&str]) -> String {
     let output = bench.run(arguments);
     let printed = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
     assert_eq!(output.status.code(), Some(code), "{arguments:?}: {printed}");
@@ -45,7 +45,7 @@ pub(crate) fn mark(lab: &Path) -> [u8; 4] {
     mark
 }
 
-fn unpack(bench: &Bench, fixture: &str) -> PathBuf {
+pub(crate) fn unpack(bench: &Bench, fixture: &str) -> PathBuf {
     let released = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../fixtures/released");
     fs::create_dir(bench.root()).unwrap();
     let mut tar = Command::new("tar");

@@ -24,3 +24,4 @@ mod secrets;
 #[expect(dead_code, reason = "shared with the tests that need root")]
 mod software;
 mod targets;
+mod updates;
