@@ -27,6 +27,9 @@ mod timers;
 mod unknown;
 mod write;
 
+use std::borrow::Cow;
+use std::io::Cursor;
+
 use admin_api::Snapshot;
 use read::Content;
 
@@ -36,6 +39,7 @@ pub use gathering::{collector_with_logs, logs_script};
 pub use model::{Location, Model, kind_of};
 pub use notes::{Note, NoteKind, Notes, some_of};
 pub use parts::{Part, merge, needs_nodes, why_no_cluster};
+pub use read::archive::{has_listing_ending, is_named_after_cmdlet, unzip};
 pub use read::{INPUT_BYTES_MAX, Input, Parsed, is_listing};
 pub use record::{Place, Problem};
 pub use snapshot::RULE;
@@ -85,11 +89,16 @@ impl Listed {
 /// # Errors
 /// A file cannot be read, is ambiguous or contradicts another, or a necessary listing is missing.
 pub fn read(inputs: &[Input]) -> Result<Listed, Problem> {
+    let mut files = Vec::new();
+    for input in inputs {
+        match unzip(&input.name, Cursor::new(&input.bytes))? {
+            Some(listings) => files.extend(listings.into_iter().map(Cow::Owned)),
+            None => files.push(Cow::Borrowed(input)),
+        }
+    }
     let mut code_page = encoding::CodePage::default();
-    inputs
-        .iter()
-        .for_each(|input| code_page.learn(&input.bytes));
-    combine(inputs.iter().map(|input| Parsed::of(input, &code_page)))
+    files.iter().for_each(|it| code_page.learn(&it.bytes));
+    combine(files.iter().map(|it| Parsed::of(it, &code_page)))
 }
 
 /// Does what [`read()`] does, with files that have been parsed.

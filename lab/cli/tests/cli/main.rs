@@ -5,5 +5,6 @@ mod commands;
 mod conformance;
 mod import;
 mod manual;
+mod packages;
 mod released;
 mod shards;

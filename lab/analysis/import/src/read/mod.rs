@@ -1,6 +1,7 @@
 //! Parses files into listings, each the output of one PowerShell command. Encoding and format are
 //! detected from the content.
 
+pub(crate) mod archive;
 mod clixml;
 mod csv;
 mod grid;
@@ -121,9 +122,16 @@ impl Content {
     }
 }
 
-/// Detects a log or the output of cluster.exe, which are not read. Adds a note, and returns the
-/// error to report if the other files do not suffice.
+/// Detects a validation report, a log or the output of cluster.exe, which are not read. Adds a
+/// note, and returns the error to report if the other files do not suffice.
 fn foreign(input: &Input, text: &str, notes: &mut Notes) -> Option<Problem> {
+    if is_validation_report(text) {
+        notes.omit("validation reports are not read", &input.name);
+        let message = "this is a validation report of Test-Cluster, which is not read";
+        let hint = "run the script of `looksalive import --commands` on a node and give its \
+                    cluster.json, or give the ZIP of Get-SddcDiagnosticInfo";
+        return Some(Problem::new(&input.name, message, hint));
+    }
     if text.contains("Get-Cluster") && text.contains("OwnerNode") {
         return None;
     }
@@ -150,6 +158,17 @@ fn foreign(input: &Input, text: &str, notes: &mut Notes) -> Option<Problem> {
         let hint = "`looksalive why` reads it; an audit needs the listings of the cluster";
         Problem::new(&input.name, "this is a log or a list of events", hint)
     })
+}
+
+/// Returns whether a file is a report of Test-Cluster: its XML, its web page, or that page's text.
+fn is_validation_report(text: &str) -> bool {
+    const TITLE: &str = "Failover Cluster Validation Report";
+    let head = text.trim_start();
+    let is_markup = ["<", "MIME-Version:", "From:"].map(|it| head.starts_with(it));
+    match is_markup.contains(&true) && !text.contains("<Objs") {
+        true => text.contains(TITLE) || (text.contains("<Report") && text.contains("<Channel")),
+        false => head.starts_with(TITLE) && !text.contains("Get-ClusterNode"),
+    }
 }
 
 fn listings(text: &str, first: &Place, notes: &mut Notes) -> Result<Vec<Listing>, Problem> {

@@ -12,14 +12,11 @@ use crate::analysis::contact::{Bundle, Contact, windows_cluster};
 use crate::arguments::cluster_name::{ClusterFlags, ClusterName};
 use crate::terminal::output;
 
-/// The file extensions that are read in a folder.
-const ENDINGS: [&str; 4] = ["xml", "json", "csv", "txt"];
-
 #[derive(Debug, Args)]
 pub(crate) struct Sources {
-    /// Files or folders with the output, in any order, the zip of an earlier --report, or `-` for
-    /// standard input. Without one, standard input; on a Windows node, its cluster is asked if
-    /// nothing comes from there
+    /// Files or folders with the output, in any order, the zip of Get-SddcDiagnosticInfo or of an
+    /// earlier --report, or `-` for standard input. Without one, standard input; on a Windows node,
+    /// its cluster is asked if nothing comes from there
     #[arg(conflicts_with = "real_cluster")]
     pub(crate) files: Vec<PathBuf>,
 
@@ -99,7 +96,11 @@ impl Sources {
             self.files.as_slice()
         } {
             for file in files_of(path).with_context(|| format!("cannot read {}", path.display()))? {
-                files.push(read(&file)?);
+                match unzip(&file) {
+                    Ok(Some(listings)) => files.extend(listings),
+                    Ok(None) => files.push(read(&file)?),
+                    Err(problem) => return Ok(Err(problem.into())),
+                }
             }
         }
         // Standard input is empty, as in a scheduled task, so ask the cluster of this node.
@@ -138,26 +139,24 @@ fn files_of(path: &Path) -> std::io::Result<Vec<PathBuf>> {
     let mut files: Vec<PathBuf> = fs::read_dir(path)?
         .map(|it| Ok(it?.path()))
         .collect::<std::io::Result<_>>()?;
-    files.retain(|it| {
-        it.is_file()
-            && it
-                .extension()
-                .is_some_and(|it| ENDINGS.iter().any(|known| it.eq_ignore_ascii_case(known)))
-    });
-    let is_named = |path: &PathBuf| {
-        let name = path
-            .file_name()
-            .unwrap_or_default()
-            .to_string_lossy()
-            .to_lowercase()
-            .replace('-', "");
-        name.starts_with("getcluster") || name.starts_with("getvirtualdisk")
-    };
+    let name = |path: &PathBuf| path.file_name().unwrap_or_default().display().to_string();
+    files.retain(|it| it.is_file() && import::has_listing_ending(&name(it)));
+    let is_named = |path: &PathBuf| import::is_named_after_cmdlet(&name(path));
     if files.iter().any(is_named) {
         files.retain(is_named);
     }
     files.sort();
     Ok(files)
+}
+
+/// Returns the listings in a package of Get-SddcDiagnosticInfo, which may be too large to be read
+/// whole; `None` for any other file, also for one that [`read`] will fail to open.
+fn unzip(path: &Path) -> Result<Option<Vec<Input>>, Problem> {
+    let Some(Ok(file)) = path.is_file().then(|| File::open(path)) else {
+        return Ok(None);
+    };
+    output::files::protect(path);
+    import::unzip(&path.display().to_string(), file)
 }
 
 fn read(path: &Path) -> anyhow::Result<Input> {
