@@ -61,12 +61,14 @@ export function AuditForm() {
 export const openAuditForm = () => update({ view: "audit" });
 
 /** @param {{ audit: Audit, finding: Finding, at: number }} props */
-function FindingItem({ audit, finding: { fails, fix, change, lab }, at }) {
+function FindingItem({ audit, finding: { fails, objects = [], fix, change, lab }, at }) {
   const [headline, when] = audit.headlines[at];
-  return html`<li><h3 class=${fails ? "bad" : "unsure"}>${fails && `${at + 1}. `}${headline}</h3><p>When ${when}.</p>
-    ${fix && html`<${Shell} title="Fix, verified by simulation" text=${fix.powershell} />`}
+  return html`<li><h3 class=${fails ? "bad" : "unsure"}>${fails && `${at + 1}. `}${headline}</h3>
+    ${when && html`<p>When ${when}.</p>`}
+    ${objects.length > 0 && html`<p>Where: ${objects.join(", ")}.</p>`}
+    ${fix && html`<${Shell} title=${lab ? "Fix, verified by simulation" : "Fix, not simulated"} text=${fix.powershell} />`}
     ${change && html`<p>${withCode(change)}</p>`}
-    <button aria-pressed=${state.request.lab === lab} onClick=${() => openLab(lab, { teach: false }, { audit })}>Replay it</button></li>`;
+    ${lab && html`<button aria-pressed=${state.request.lab === lab} onClick=${() => openLab(lab, { teach: false }, { audit })}>Replay it</button>`}</li>`;
 }
 
 /** @param {{ audit: Audit }} props */

@@ -496,7 +496,7 @@ export interface Draft {
 }
 export type Change = ByName<string | undefined>;
 
-export interface Finding { fails: boolean; roles: string[]; fix?: { powershell: string }; change?: string; lab: string }
+export interface Finding { fails: boolean; roles: string[]; objects?: string[]; fix?: { powershell: string }; change?: string; lab: string }
 export interface Audit {
   lab: string;
   reason: string;

@@ -13,7 +13,7 @@ use serde::Serialize;
 pub struct Accepted {
     /// The cause of the finding; `None` for a role that is left out.
     pub cause: Option<String>,
-    /// Its roles; none for a finding that stops the cluster.
+    /// Its roles; none for a finding about the whole cluster.
     pub roles: Vec<String>,
     /// The user's reason.
     pub reason: String,
@@ -44,7 +44,8 @@ impl Accepted {
     }
 
     /// Removes what this entry accepts from the harm of one cause: its roles, and its stop of the
-    /// cluster. The roles that are down only because the cluster stops go with that stop.
+    /// cluster. The roles that are down only because the cluster stops go with that stop. An error
+    /// in a setting of the whole cluster is accepted like a stop.
     pub(crate) fn take(&mut self, cause: &str, stops: &mut bool, roles: &mut BTreeSet<String>) {
         if self
             .cause
@@ -72,8 +73,8 @@ impl Accepted {
             _ if self.applies && roles.is_empty() => None,
             None => Some(format!("the cluster has no role {roles}")),
             Some(cause) if roles.is_empty() => Some(format!(
-                "no finding with this cause stops the cluster (for others, name their `roles`): \
-                 {cause}"
+                "no finding with this cause is about the whole cluster (for others, name their \
+                 `roles`): {cause}"
             )),
             Some(cause) => Some(format!("not found for {roles}: {cause}")),
         }

@@ -86,6 +86,8 @@ pub(crate) struct Baseline {
     /// The maximum time for which a node holds I/O.
     pub(crate) hold: Duration,
     pub(crate) pauses: Vec<StoragePause>,
+    /// The arrays of a listed stretch cluster, which fail only together with their sites.
+    site_arrays: Vec<String>,
     /// The pool whose virtual disks are listed as not healthy.
     pub(crate) degraded_pool: Option<String>,
     /// The same cluster with the memory that its guests use now, if that is not their startup
@@ -169,6 +171,7 @@ impl Baseline {
             detection: plan.detection_max,
             hold: longest_hold(session.world()),
             pauses: StoragePause::all(subject, session.world()),
+            site_arrays: site_arrays(subject, &lab),
             defects: defects(subject),
             pathless: model
                 .iter()
@@ -234,6 +237,7 @@ impl Baseline {
             .filter(|it| it.pool.is_none())
             .filter(|it| it.luns.is_empty() || it.luns.iter().any(|it| it.replication.is_none()))
             .map(|it| &it.name)
+            .filter(|it| !self.site_arrays.contains(it))
     }
 
     /// Returns whether this variant of a cluster has formed, and runs all roles of the `original`.
@@ -249,6 +253,12 @@ impl Baseline {
             .unwrap_or_else(PoisonError::into_inner)
             .clone()
     }
+}
+
+fn site_arrays(subject: &Subject, lab: &Lab) -> Vec<String> {
+    let is_of_site = |array: &String| subject.model().is_some_and(|it| it.is_of_site(array));
+    let arrays = lab.storage.iter().map(|it| it.name.clone());
+    arrays.filter(is_of_site).collect()
 }
 
 fn defects(subject: &Subject) -> BTreeMap<DefectKind, String> {
@@ -347,7 +357,7 @@ fn roles(session: &Session, subject: &Subject) -> BTreeMap<GroupId, Role> {
                 it.kind().runner() == Runner::Disk
                     || machines.get(&id).is_some_and(|it| it.volume.is_some())
             }),
-            copies: Copies::of(*id, session.world(), observer.quorate()),
+            copies: Copies::of(subject, *id, session.world(), observer.quorate()),
             names: online()
                 .filter_map(|it| CachedName::of(session.world(), it.1))
                 .collect(),

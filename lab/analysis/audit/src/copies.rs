@@ -1,6 +1,6 @@
 //! Says which writes only one site has, for the roles on replicated disks.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use admin_api::{Defect, DefectKind};
@@ -26,6 +26,8 @@ pub enum DataAtRisk {
     LastWrites,
     /// The copy lacks all writes since it fell behind.
     SinceBehind,
+    /// A disk has no copy at another site.
+    NoCopy,
 }
 
 impl fmt::Display for DataAtRisk {
@@ -34,11 +36,12 @@ impl fmt::Display for DataAtRisk {
             Self::None => "no write is lost",
             Self::LastWrites => "the last writes are lost, as the copy is asynchronous",
             Self::SinceBehind => "all writes since the copy fell behind are lost",
+            Self::NoCopy => "the data of a disk without a copy is lost",
         })
     }
 }
 
-/// The replicated disks that a role writes to.
+/// The disks of a stretch cluster that a role writes to.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Copies {
     disks: Vec<Disk>,
@@ -49,15 +52,13 @@ struct Disk {
     /// The nodes of the source that are up.
     source: Vec<String>,
     risk: DataAtRisk,
-    is_automatic: bool,
+    /// Whether its copy takes over only by hand.
+    is_manual: bool,
 }
 
 impl Copies {
-    pub(crate) fn of(role: GroupId, world: &World, members: NodeSet) -> Self {
+    pub(crate) fn of(subject: &Subject, role: GroupId, world: &World, members: NodeSet) -> Self {
         let plan = &world.plan;
-        if plan.products.replicated.is_empty() {
-            return Self::default();
-        }
         let written = plan.model.of_group(role);
         let written = written.flat_map(|(id, _)| plan.written_disks(id));
         let disk = |id| {
@@ -79,11 +80,22 @@ impl Copies {
                     CopyState::InSync => DataAtRisk::LastWrites,
                     CopyState::CatchingUp | CopyState::Behind => DataAtRisk::SinceBehind,
                 },
-                is_automatic,
+                is_manual: !is_automatic,
             })
         };
+        let without_copy = |id| {
+            let array = plan.disks.iter().find(|it| it.id == id)?.array;
+            let mut source = subject.model()?.site_of(&plan.arrays.get(array)?.name)?;
+            source.retain(|node| plan.names.node(node).is_some_and(|it| members.contains(it)));
+            Some(Disk {
+                source,
+                risk: DataAtRisk::NoCopy,
+                is_manual: false,
+            })
+        };
+        let disks = written.filter_map(|id| disk(id).or_else(|| without_copy(id)));
         Self {
-            disks: written.filter_map(disk).collect(),
+            disks: disks.collect(),
         }
     }
 
@@ -101,7 +113,7 @@ impl Copies {
     }
 
     pub(crate) fn is_manual(&self) -> bool {
-        self.disks.iter().any(|it| !it.is_automatic)
+        self.disks.iter().any(|it| it.is_manual)
     }
 
     /// Returns whether a node reaches the writable copy of each disk.
@@ -140,6 +152,25 @@ pub(crate) fn defects(subject: &Subject, baseline: &Baseline) -> Vec<Defect> {
 }
 
 impl Report {
+    /// Returns a clause for the verdict on each kind of writes that the loss of a site would take.
+    pub(crate) fn data_at_risk(&self) -> Vec<String> {
+        let clause = |(risk, writes): (DataAtRisk, &str)| {
+            let all = self.failures.iter().flat_map(|it| &it.data_at_risk);
+            let roles = BTreeSet::from_iter(all.filter(|it| *it.1 == risk).map(|it| it.0.clone()));
+            let roles = some_of(&Vec::from_iter(roles));
+            (!roles.is_empty()).then(|| format!("data at risk with its site: {writes} {roles}"))
+        };
+        let risks = [
+            (DataAtRisk::NoCopy, "a whole disk of"),
+            (
+                DataAtRisk::SinceBehind,
+                "all writes since the copy fell behind, of",
+            ),
+            (DataAtRisk::LastWrites, "the last writes of"),
+        ];
+        risks.into_iter().filter_map(clause).collect()
+    }
+
     /// Describes the outage and the data at risk, for each failure that takes a whole source.
     pub(crate) fn site_losses(&self) -> Section {
         let lines = self.failures.iter().flat_map(site_loss).map(Line::from);

@@ -33,7 +33,8 @@ impl Report {
         let left_out = Vec::from_iter(left_out.flat_map(|it| it.roles.clone()));
         let left_out = (!left_out.is_empty()).then(|| format!("left out: {}", some_of(&left_out)));
         let caveats = self.caveats.iter().map(ToString::to_string);
-        Vec::from_iter([reason].into_iter().chain(left_out).chain(caveats)).join("; ")
+        let clauses = [reason].into_iter().chain(self.data_at_risk());
+        Vec::from_iter(clauses.chain(left_out).chain(caveats)).join("; ")
     }
 
     /// Returns the number of the user's accepted findings that were found.
@@ -85,7 +86,10 @@ impl Report {
 
     fn why_failed(&self) -> String {
         // What the user has accepted is in no finding.
-        let failing = || self.findings.iter().filter(|it| it.fails);
+        let counts = |at: &usize| self.fail_on.contains(&self.failures[*at].kind);
+        let all = self.findings.iter().filter(|it| it.fails);
+        let (played, shown): (Vec<_>, Vec<_>) = all.partition(|it| it.failures.iter().any(counts));
+        let failing = || played.iter();
         let roles = BTreeSet::from_iter(failing().flat_map(|it| &it.roles));
         let places = BTreeSet::from_iter(failing().flat_map(|it| &it.failures));
         let failures = places.iter().map(|at| &self.failures[**at]);
@@ -119,7 +123,8 @@ impl Report {
             .next()
             .map(|_| format!("{} stops the cluster", kinds(stops, " or ")));
         let clauses = [stop, leaves(&down, "down"), leaves(&behind, "behind")];
-        clauses.into_iter().flatten().collect::<Vec<_>>().join("; ")
+        let shown = shown.iter().map(|it| it.clause());
+        Vec::from_iter(clauses.into_iter().flatten().chain(shown)).join("; ")
     }
 
     fn why_inconclusive(&self) -> String {
@@ -149,7 +154,12 @@ impl Report {
 
 /// Lists the kinds of these failures as a phrase, with `last_joint` before the last.
 fn kinds<'a>(failures: impl Iterator<Item = &'a Played>, last_joint: &str) -> String {
-    let kinds: BTreeSet<FailureKind> = failures.map(|it| it.kind).collect();
+    phrases(failures.map(|it| it.kind), last_joint)
+}
+
+/// Lists kinds of failures as a phrase, with `last_joint` before the last.
+pub(crate) fn phrases(kinds: impl Iterator<Item = FailureKind>, last_joint: &str) -> String {
+    let kinds = BTreeSet::from_iter(kinds);
     let phrases: Vec<&str> = kinds.into_iter().map(FailureKind::phrase).collect();
     match phrases.split_last() {
         Some((last, rest @ [_, ..])) => format!("{}{last_joint}{last}", rest.join(", ")),

@@ -7,7 +7,8 @@ use std::fmt::Write;
 use base::counted;
 use report_html::{Cell, Page, Text, Tone};
 
-use crate::report::{Finding, Played, PredictedOutage, Report, Verdict};
+use crate::finding::Finding;
+use crate::report::{Played, PredictedOutage, Report, Verdict};
 use crate::text::{Line, Section, first_and_rest};
 
 /// The maximum number of replays (timelines of simulated failures) in a page. Failures with
@@ -36,12 +37,20 @@ impl Report {
         for (at, finding) in self.findings.iter().enumerate() {
             body.extend((at == 0).then_some("<h2>Findings</h2>"));
             body.extend((at > 0 && at == decisive).then_some("<h2>Further findings</h2>"));
-            body += &self.finding_html(at + 1, finding, link(finding.failures[0]));
+            let _ = write!(
+                body,
+                "<h3>{}. {}</h3>",
+                at + 1,
+                Text(&self.headline(finding))
+            );
+            body += &match finding.failures.first() {
+                Some(first) => self.failure_html(finding, link(*first)),
+                None => shown_html(finding),
+            };
         }
         let closing = self.closing_lines();
         body.extend(closing.iter().map(|it| format!("<p>{}</p>\n", Text(it))));
         body.extend((!self.failures.is_empty()).then(|| self.matrix(&link)));
-        body += &list(&self.site_losses());
         body += &list(&self.overlaps());
         body.extend(self.remarks().iter().map(list));
         body.extend(replayed.first().map(|_| "<h2>Replays</h2>"));
@@ -76,8 +85,8 @@ impl Report {
     fn replayed(&self) -> Vec<usize> {
         let mut played =
             Vec::from_iter((0..self.failures.len()).filter(|at| self.failures[*at].played));
-        let firsts = self.findings.iter().map(|finding| finding.failures[0]);
-        let of_findings = BTreeSet::from_iter(firsts.map(|at| self.failures[at].like));
+        let firsts = self.findings.iter().filter_map(|it| it.failures.first());
+        let of_findings = BTreeSet::from_iter(firsts.map(|at| self.failures[*at].like));
         played.sort_by_key(|at| !of_findings.contains(at));
         played.truncate(REPLAYS_MAX);
         played.sort_unstable();
@@ -122,9 +131,8 @@ impl Report {
             .unwrap_or_default()
     }
 
-    fn finding_html(&self, number: usize, finding: &Finding, link: Option<String>) -> String {
-        let (headline, when) = (self.headline(finding), anchor(link, &self.when(finding)));
-        let mut html = format!("<h3>{number}. {}</h3><p>When {when}.</p>", Text(&headline));
+    fn failure_html(&self, finding: &Finding, link: Option<String>) -> String {
+        let mut html = format!("<p>When {}.</p>", anchor(link, &self.when(finding)));
         let row = |role: &String| {
             let mut failures = finding.failures.iter().map(|at| &self.failures[*at]);
             let outage =
@@ -209,6 +217,22 @@ impl Report {
                 .collect::<String>()
         )
     }
+}
+
+/// Returns the places and the fix of a finding that needs no failure.
+fn shown_html(finding: &Finding) -> String {
+    let roles = Vec::from_iter(finding.roles.iter().cloned());
+    let rows = [("Where", &finding.objects), ("Roles", &roles)].into_iter();
+    let rows = rows.filter(|(_, names)| !names.is_empty());
+    let rows = rows.map(|(label, names)| format!("<p>{label}: {}.</p>", Text(&names.join(", "))));
+    let fix = finding.fix.iter();
+    let fix = fix.map(|it| {
+        format!(
+            "<p>Fix, not simulated:</p><pre>{}</pre>",
+            Text(&it.powershell)
+        )
+    });
+    rows.chain(fix).collect()
 }
 
 fn list((heading, lines): &Section) -> String {

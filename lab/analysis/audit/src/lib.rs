@@ -4,7 +4,8 @@
 //! listing, the description taken from the real cluster. Each failure is then played on a clone of
 //! the simulation; failures of equivalent nodes are played once. For each outage the audit tries
 //! possible fixes and reports the first that works. Before a cluster passes, facts that the listing
-//! leaves in doubt are played with their worst value.
+//! leaves in doubt are played with their worst value. Errors that the listing shows without any
+//! failure join the same list of findings.
 //!
 //! A [`Rehearsal`] plays one incident from real logs in the same way, for `looksalive why`,
 //! and a [`DamagedCopy`] tries the commands that are to bring a cluster back.
@@ -14,6 +15,7 @@ mod baseline;
 mod causes;
 mod copies;
 mod failure;
+mod finding;
 mod findings;
 mod headline;
 mod html;
@@ -23,6 +25,8 @@ mod recovery;
 mod rehearsal;
 mod remedy;
 mod report;
+mod rules;
+mod shown;
 mod simulated;
 mod step;
 mod subject;
@@ -40,11 +44,12 @@ use symmetry::Symmetry;
 pub use accepted::Accepted;
 pub use copies::DataAtRisk;
 pub use failure::FailureKind;
+pub use finding::{Finding, FindingKind, Fix};
 pub use pauses::StoragePause;
 pub use recovery::{Action, Attempt, DamagedCopy, DownObject, Replica};
 pub use rehearsal::{Fault, Incident, Prevention, Rehearsal, ResourceFault};
 pub use remedy::{NewWitness, string as powershell_string};
-pub use report::{Finding, Fix, Played, PredictedOutage, Report, Verdict};
+pub use report::{Played, PredictedOutage, Report, Verdict};
 pub use simulated::Simulated;
 pub use subject::Subject;
 pub use text::OTHER_FINDINGS;
@@ -137,6 +142,8 @@ impl Audit {
         for at in 0..audit.report.findings.len() {
             audit.report.findings[at].lab = audit.replay(audit.report.findings[at].failures[0])?;
         }
+        audit.report.add_shown((subject, &audit.baseline), options);
+        audit.note_tight_rules(subject);
         let unknowns =
             unknowns::assess((subject, &audit.baseline), options, &audit.report, progress)?;
         audit.report.conclude(unknowns, options.strict);

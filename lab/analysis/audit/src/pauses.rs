@@ -31,7 +31,8 @@ impl StoragePause {
         let model = subject.model();
         let of_array = |place: usize| {
             let array = world.plan.arrays.get(place)?;
-            let hold = array.io_hold?;
+            let is_pool = model.is_some_and(|it| it.has_site_pools && it.is_of_site(&array.name));
+            let hold = array.io_hold.filter(|_| !is_pool)?;
             let check = check_timeout(world, place)?;
             // Sources differ on whether LinkDownTime adds, so it is not relied on.
             let paths = match hold.link_down {

@@ -14,6 +14,7 @@ use crate::accepted::Accepted;
 use crate::baseline::Baseline;
 use crate::copies::{self, DataAtRisk};
 use crate::failure::{Failure, FailureKind};
+use crate::finding::{Finding, FindingKind};
 use crate::findings::Damage;
 use crate::pauses::StoragePause;
 use crate::picture::Picture;
@@ -29,9 +30,10 @@ const VERSION: u32 = 1;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Verdict {
-    /// No failure of the kinds in [`Report::fail_on`] takes a role down.
+    /// No failure of the kinds in [`Report::fail_on`] takes a role down, and the listing shows no
+    /// error.
     Passed,
-    /// A failure of the kinds in [`Report::fail_on`] takes a role down.
+    /// Such a failure takes a role down, or the listing shows an error.
     Failed,
     /// The input is not sufficient for a verdict.
     Inconclusive,
@@ -75,52 +77,13 @@ pub struct Report {
     pub storage_pauses: Vec<StoragePause>,
     /// Settings and states that published advice warns of.
     pub advice: Vec<Advice>,
+    /// The advice that is neither a finding nor listed as broken.
+    #[serde(skip)]
+    pub(crate) warnings: Vec<Advice>,
     /// Notes on assumptions, and on settings that are not modelled.
     pub notes: Vec<Note>,
     #[serde(skip)]
     pub(crate) picture: Picture,
-}
-
-/// Harm with one cause.
-#[derive(Clone, Debug, Serialize)]
-#[serde(rename_all = "kebab-case")]
-pub struct Finding {
-    /// The cause, as a sentence.
-    pub cause: String,
-    /// Whether it fails the audit.
-    pub fails: bool,
-    /// Whether any of its failures stops the cluster.
-    pub stops_cluster: bool,
-    /// Positions in [`Report::failures`].
-    pub failures: Vec<usize>,
-    /// The roles that stay down, or that a drain leaves behind.
-    pub roles: BTreeSet<String>,
-    /// The change that prevents it, if one was found.
-    pub fix: Option<Fix>,
-    /// What to change, as a sentence, if no command is offered.
-    pub change: Option<String>,
-    /// A lab file that replays the first of its failures.
-    pub lab: String,
-    #[serde(skip)]
-    is_unavoidable: bool,
-}
-
-/// A change that prevents the harm of a finding, as verified by playing the finding's failures
-/// again with it.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-pub struct Fix {
-    /// The PowerShell commands, one a line. The audit never runs them.
-    pub powershell: String,
-}
-
-impl Fix {
-    fn add(&mut self, line: &str) {
-        if !self.powershell.lines().any(|it| it == line) {
-            self.powershell
-                .extend((!self.powershell.is_empty()).then_some('\n'));
-            self.powershell += line;
-        }
-    }
 }
 
 /// A failure and its worst outcome.
@@ -245,7 +208,8 @@ impl Report {
             || vec!["the cluster has no quorum in the lab".to_owned()],
             |it| model.map(|model| model.differences(it)).unwrap_or_default(),
         );
-        let (listed, notes) = (subject.listed().or(simulated), notes(subject));
+        let (notes, of_lab) = (notes(subject), simulated.filter(|_| model.is_none()));
+        let broken = of_lab.map_or_else(|| subject.defects().to_vec(), admin_api::defects);
         let is_caveat = |note: &&Note| model.is_some_and(|it| it.notes.is_caveat(note));
         Self {
             version: VERSION,
@@ -253,7 +217,7 @@ impl Report {
             generation: baseline.lab.cluster.generation.to_string(),
             verdict: Verdict::Inconclusive,
             fail_on: Vec::new(),
-            broken: [subject.defects(), &copies::defects(subject, baseline)].concat(),
+            broken: [broken, copies::defects(subject, baseline)].concat(),
             roles: baseline
                 .roles
                 .values()
@@ -272,7 +236,8 @@ impl Report {
             failures: Vec::new(),
             storage_pauses: baseline.pauses.clone(),
             picture: Picture::of(subject, baseline),
-            advice: listed.map(admin_api::advice).unwrap_or_default(),
+            advice: Vec::new(),
+            warnings: Vec::new(),
             notes,
         }
     }
@@ -288,29 +253,7 @@ impl Report {
                 .name(&baseline.roles[case.counterpart.get(id).unwrap_or(id)].name)
                 .to_owned()
         };
-        for (at, damage) in damages.iter().enumerate() {
-            let mut stops = case.outcome.stops && at == 0;
-            let mut roles: BTreeSet<String> = damage.roles.iter().map(name).collect();
-            let has_harm = stops || !roles.is_empty();
-            for entry in &mut self.accepted {
-                entry.take(&damage.cause, &mut stops, &mut roles);
-            }
-            if has_harm && !stops && roles.is_empty() {
-                continue;
-            }
-            let (failure, finding) = (self.failures.len(), self.finding_of(damage));
-            finding.stops_cluster |= stops;
-            finding.failures.push(failure);
-            let is_needed = |it: &&Command| {
-                it.role
-                    .as_ref()
-                    .is_none_or(|it| roles.contains(subject.name(it)))
-            };
-            for command in damage.fix.iter().filter(is_needed) {
-                finding.fix.get_or_insert_default().add(&command.line);
-            }
-            finding.roles.extend(roles);
-        }
+        self.add_damages(subject, case, damages, name);
         let node = |id: NodeId| {
             let member = baseline
                 .snapshot
@@ -346,24 +289,51 @@ impl Report {
         });
     }
 
-    fn finding_of(&mut self, damage: &Damage) -> &mut Finding {
-        let at = self
-            .findings
-            .iter()
-            .position(|it| it.cause == damage.cause)
-            .unwrap_or(self.findings.len());
-        self.findings
-            .extend((at == self.findings.len()).then(|| Finding {
-                cause: damage.cause.clone(),
-                fails: false,
-                stops_cluster: false,
-                failures: Vec::new(),
-                roles: BTreeSet::new(),
-                fix: None,
-                change: Some(damage.change.clone()),
-                is_unavoidable: damage.is_unavoidable,
-                lab: String::new(),
-            }));
+    /// Adds the harm of the next failure to the findings, without what the user has accepted.
+    fn add_damages(
+        &mut self,
+        subject: &Subject,
+        case: &Case<'_>,
+        damages: &[Damage],
+        name: impl Fn(&GroupId) -> String,
+    ) {
+        for (at, damage) in damages.iter().enumerate() {
+            let mut stops = case.outcome.stops && at == 0;
+            let mut roles: BTreeSet<String> = damage.roles.iter().map(&name).collect();
+            let has_harm = stops || !roles.is_empty();
+            for entry in &mut self.accepted {
+                entry.take(&damage.cause, &mut stops, &mut roles);
+            }
+            if has_harm && !stops && roles.is_empty() {
+                continue;
+            }
+            let failure = self.failures.len();
+            let finding = self.finding_of(FindingKind::Failure, &damage.cause);
+            if finding.failures.is_empty() {
+                finding.change = Some(damage.change.clone());
+                finding.is_unavoidable = damage.is_unavoidable;
+            }
+            finding.stops_cluster |= stops;
+            finding.failures.push(failure);
+            let is_needed = |it: &&Command| {
+                it.role
+                    .as_ref()
+                    .is_none_or(|it| roles.contains(subject.name(it)))
+            };
+            for command in damage.fix.iter().filter(is_needed) {
+                finding.fix.get_or_insert_default().add(&command.line);
+            }
+            finding.roles.extend(roles);
+        }
+    }
+
+    /// Returns the finding with this cause, which is added if it is new.
+    pub(crate) fn finding_of(&mut self, kind: FindingKind, cause: &str) -> &mut Finding {
+        let is_it = |it: &Finding| it.kind == kind && it.cause == cause;
+        let at = self.findings.iter().position(is_it).unwrap_or_else(|| {
+            self.findings.push(Finding::new(kind, cause));
+            self.findings.len() - 1
+        });
         &mut self.findings[at]
     }
 
@@ -392,7 +362,8 @@ impl Report {
             .iter()
             .filter(|it| it.kind == NoteKind::Inconclusive);
         let doubtful: BTreeSet<&String> = doubts.flat_map(|it| &it.about).collect();
-        for finding in &mut self.findings {
+        let findings = self.findings.iter_mut();
+        for finding in findings.filter(|it| it.kind == FindingKind::Failure) {
             if !finding.stops_cluster && finding.roles.iter().any(|role| doubtful.contains(role)) {
                 let change = "First settle what cannot be judged; no fix is offered until then.";
                 (finding.fix, finding.change) = (None, Some(change.to_owned()));

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use admin_api::snapshot::ResourceInfo;
 use admin_api::{Defect, GroupState, ResourceState, Snapshot};
 use base::Generation;
-use import::{Listed, Model, Problem, SETUP_STEP, Unknown};
+use import::{Listed, LooseGuest, Model, Problem, SETUP_STEP, Unknown};
 use lab_file::model::Lab;
 
 use crate::Error;
@@ -176,13 +176,21 @@ impl Subject {
         &self.text
     }
 
-    /// Returns whether the listed cluster, or else the lab, has a role of this name in any case.
+    /// Returns whether the listed cluster, or else the lab, has a role of this name in any case. A
+    /// guest that is no role counts too.
     pub(crate) fn has_role(&self, name: &str, lab: &Lab) -> bool {
         let is_it = |it: &String| it.to_lowercase() == name.to_lowercase();
         match &self.real {
-            Some(real) => real.whole.groups.iter().any(|it| is_it(&it.name)),
+            Some(real) => {
+                real.whole.groups.iter().any(|it| is_it(&it.name))
+                    || self.loose_guests().iter().any(|it| is_it(&it.name))
+            }
             None => lab.cluster.groups.iter().any(|it| is_it(&it.name)),
         }
+    }
+
+    pub(crate) fn loose_guests(&self) -> &[LooseGuest] {
+        self.real.as_ref().map_or(&[], |it| &it.listed.loose_guests)
     }
 
     pub(crate) fn model(&self) -> Option<&Model> {

@@ -8,7 +8,8 @@ use base::counted;
 use import::{NoteKind, some_of};
 
 use crate::failure::FailureKind;
-use crate::report::{Finding, Played, PredictedOutage, Report, Verdict};
+use crate::finding::{Finding, FindingKind};
+use crate::report::{Played, PredictedOutage, Report, Verdict};
 
 /// The number of differences that are listed before the rest is counted.
 const DIFFERENCES_SHOWN: usize = 12;
@@ -66,10 +67,16 @@ impl Report {
                 counted(assumed, "fact")
             )
         });
-        let verified = self.findings.iter().any(|it| it.fix.is_some());
-        let verified = verified.then(|| {
-            "Each fix was verified by simulating it. Nothing was changed on the cluster.".to_owned()
-        });
+        let fixed = self.findings.iter().filter(|it| it.fix.is_some());
+        let (played, shown): (Vec<_>, Vec<_>) =
+            fixed.partition(|it| it.kind == FindingKind::Failure);
+        let verified = match (played.is_empty(), shown.is_empty()) {
+            (true, true) => None,
+            (false, true) => Some("Each fix was verified by simulating it."),
+            (true, false) => Some("No fix was simulated."),
+            (false, false) => Some("Only the fixes of failures were verified by simulating them."),
+        };
+        let verified = verified.map(|it| format!("{it} Nothing was changed on the cluster."));
         [verified, assumed, unavoidable]
             .into_iter()
             .flatten()
@@ -77,9 +84,9 @@ impl Report {
             .collect()
     }
 
-    /// Returns the sections before the findings: what is broken, and what makes the audit
-    /// inconclusive.
-    pub(crate) fn doubts(&self) -> [Section; 3] {
+    /// Returns the sections before the findings: what is broken, the data at risk, and what makes
+    /// the audit inconclusive.
+    pub(crate) fn doubts(&self) -> [Section; 4] {
         let broken = self.broken.iter().map(|it| it.text.clone());
         let broken = first_and_rest(broken, DIFFERENCES_SHOWN, |more| format!("and {more} more"));
         let differences = self.differences.iter().cloned();
@@ -88,6 +95,7 @@ impl Report {
         });
         [
             ("Broken now", broken.into_iter().map(Line::from).collect()),
+            self.site_losses(),
             (
                 "Differences between the listing and the lab",
                 differences.into_iter().map(Line::from).collect(),
@@ -109,7 +117,7 @@ impl Report {
             ("Accepted, but no longer applies", stale.collect()),
             (
                 "Settings to check",
-                self.advice.iter().map(advice).collect(),
+                self.warnings.iter().map(advice).collect(),
             ),
             self.notes_of(NoteKind::Assumed),
             self.notes_of(NoteKind::NotModelled),
@@ -136,7 +144,7 @@ impl Report {
             kind.heading(),
             self.notes
                 .iter()
-                .filter(|it| it.kind == kind)
+                .filter(|it| it.kind == kind && !it.is_detail)
                 .map(|note| note.to_string().into())
                 .collect(),
         )
@@ -147,6 +155,9 @@ impl Report {
     pub fn headline(&self, finding: &Finding) -> String {
         let mut failures = finding.failures.iter().map(|at| &self.failures[*at]);
         let harm = match finding.roles.len() {
+            _ if finding.kind == FindingKind::Setting => "A setting is wrong",
+            _ if finding.kind == FindingKind::Unreachable => "Clients do not reach a role",
+            _ if finding.kind == FindingKind::Guest => "A guest is no role",
             _ if finding.stops_cluster => "The cluster stops",
             0 => "An invariant does not hold",
             _ if failures.all(|it| !it.undrained.is_empty()) => "A drain does not finish",
@@ -156,7 +167,8 @@ impl Report {
         format!("{harm}: {}", finding.cause)
     }
 
-    /// Returns the first failures of a finding of this report, as a clause to follow "when".
+    /// Returns the first failures of a finding of this report, as a clause to follow "when";
+    /// empty if it has none.
     #[must_use]
     pub fn when(&self, finding: &Finding) -> String {
         let words = |at: &usize| {
@@ -176,15 +188,18 @@ impl Report {
     }
 
     fn finding(&self, mark: &str, finding: &Finding, text: &mut String) -> fmt::Result {
-        writeln!(
-            text,
-            "\n{mark} {}\n   when   {}",
-            one_line(&self.headline(finding)),
-            one_line(&self.when(finding))
-        )?;
-        if !finding.roles.is_empty() {
-            let roles = some_of(&Vec::from_iter(finding.roles.iter().cloned()));
-            writeln!(text, "   roles  {}, until somebody acts", one_line(&roles))?;
+        writeln!(text, "\n{mark} {}", one_line(&self.headline(finding)))?;
+        let mut roles = some_of(&Vec::from_iter(finding.roles.iter().cloned()));
+        if finding.kind == FindingKind::Failure && !roles.is_empty() {
+            roles += ", until somebody acts";
+        }
+        let rows = [
+            ("when", self.when(finding)),
+            ("where", some_of(&finding.objects)),
+            ("roles", roles),
+        ];
+        for (label, words) in rows.iter().filter(|it| !it.1.is_empty()) {
+            writeln!(text, "   {label:6} {}", one_line(words))?;
         }
         if let Some(change) = &finding.change {
             writeln!(text, "   change {}", one_line(change))?;
@@ -274,7 +289,7 @@ impl fmt::Display for Report {
                 .first()
                 .map(|_| format!("\n{}\n", closing.join("\n"))),
         );
-        [self.site_losses(), self.overlaps(), self.survived()]
+        [self.overlaps(), self.survived()]
             .iter()
             .chain(&self.remarks())
             .try_for_each(|it| section(it, &mut text))?;
@@ -283,9 +298,8 @@ impl fmt::Display for Report {
 }
 
 fn advice(advice: &Advice) -> Line {
-    let level = match advice.error {
-        true => "error",
-        false if HINTS.contains(&advice.check.as_str()) => "hint",
+    let level = match HINTS.contains(&advice.check.as_str()) {
+        true => "hint",
         false => "warning",
     };
     let objects = advice

@@ -43,6 +43,7 @@ impl UnknownFact {
             kind,
             text,
             about: self.about.clone(),
+            is_detail: false,
         }
     }
 }

@@ -7,7 +7,7 @@ function Get-LooksaliveCluster([string]$replicaQuery) {
     $ProgressPreference = 'SilentlyContinue'
     # Constrained language has no lists, so nested functions append to these arrays.
     $noted = @{ Errors = @(); Done = @() }
-    $document = [ordered]@{ looksalive = 5; Counts = [ordered]@{} }
+    $document = [ordered]@{ looksalive = 6; Counts = [ordered]@{} }
     function Plain($it) {
         if ($null -eq $it -or $it -is [string] -or $it -is [bool]) { return $it }
         if ($it -is [Collections.IEnumerable]) { return , @($it | ForEach-Object { "$_" }) }
@@ -124,15 +124,20 @@ function Get-LooksaliveCluster([string]$replicaQuery) {
     $owner = 'ClusterObject', 'OwnerNodes'
     NodeSection VMHost { Get-CimInstance Win32_OperatingSystem @at } @(
         (Column Name { $object.Name }), 'TotalVisibleMemorySize', 'FreePhysicalMemory') $hosts { $_.Name }
-    NodeSection VM { Get-VM @at | Where-Object { $_.IsClustered } } @(
-        'Name', 'VMId', 'MemoryAssigned', 'MemoryStartup', (Column Files {
+    NodeSection VM { Get-VM @at | Where-Object { $_.IsClustered -or "$($_.State)" -eq 'Running' } } @(
+        'Name', 'VMId', 'IsClustered', (Column ComputerName { $object.Name }), 'MemoryAssigned',
+        'MemoryStartup', (Column Files {
             $drives = @($_.HardDrives) + @($_.DVDDrives) | ForEach-Object { $_.Path }
             @($_.ConfigurationLocation) + $drives | Where-Object { $_ }
         }), (Column Switches { $_.NetworkAdapters | ForEach-Object { $_.SwitchName } | Where-Object { $_ } })
     ) $hosts { $_.Name }
     NodeSection HostSwitches {
-        New-Object PSObject -Property @{ Switches = @(Get-VMSwitch @at | ForEach-Object { $_.Name }) }
-    } @((Column Name { $object.Name }), 'Switches') $hosts { $_.Name }
+        $switches = @(Get-VMSwitch @at)
+        New-Object PSObject -Property @{
+            Switches = @($switches | ForEach-Object { $_.Name })
+            SwitchType = @($switches | ForEach-Object { "$($_.SwitchType)" })
+        }
+    } @((Column Name { $object.Name }), 'Switches', 'SwitchType') $hosts { $_.Name }
     NodeSection StorageTimers {
         if ($_.Name -eq $env:COMPUTERNAME) { & $timers } else { Invoke-Command @at -ScriptBlock $timers }
     } @((Column Name { $object.Name }), 'PDORemovePeriod', 'LinkDownTime', 'MaxRequestHoldTime',
@@ -176,9 +181,17 @@ function Get-LooksaliveCluster([string]$replicaQuery) {
         Quietly { Get-VirtualDisk } | Where-Object { -not $_.ResiliencySettingName }
     })
     $replicated = @(OfType 'Storage Replica' | Select-Object -First 1)
-    Section SRGroup { Get-SRGroup } @('Name', 'IsPrimary', 'IsAutoFailover', 'ReplicationMode',
-        'ReplicationStatus', (Column DataVolumes { $_.Replicas | ForEach-Object { $_.DataVolume } })) $replicated
-    Section SRPartnership { Get-SRPartnership } @('SourceRGName', 'DestinationRGName') $replicated
+    # Without the cluster's name these list only the groups of this node. A remote session may not
+    # be allowed to use that name.
+    function OfCluster($command) {
+        $all = @(Quietly { & $command -ComputerName $cluster.Name })
+        if ($all) { $all } else { & $command }
+    }
+    Section SRGroup { OfCluster Get-SRGroup } @('Name', 'IsPrimary', 'IsAutoFailover', 'ReplicationMode',
+        'ReplicationStatus', 'LogVolume',
+        (Column DataVolumes { $_.Replicas | ForEach-Object { $_.DataVolume } })) $replicated
+    Section SRPartnership { OfCluster Get-SRPartnership } @('SourceComputerName', 'SourceRGName',
+        'DestinationComputerName', 'DestinationRGName') $replicated
     $document['Errors'] = $noted.Errors
     # PowerShell 3.0 and 4.0 fail to indent texts that end with a backslash.
     $document | ConvertTo-Json -Depth 4 -Compress:($PSVersionTable.PSVersion.Major -lt 5)

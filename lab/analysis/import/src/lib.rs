@@ -20,9 +20,9 @@ mod odd_roles;
 mod parts;
 mod read;
 mod record;
-mod replication;
 mod snapshot;
 mod spelling;
+mod stretch;
 mod timers;
 mod unknown;
 mod write;
@@ -36,13 +36,14 @@ use read::Content;
 pub use collector::{COLLECTOR, REPLICA_QUERY};
 pub use columns::UNKNOWN_PROPERTIES;
 pub use gathering::{collector_with_logs, logs_script};
-pub use model::{Location, Model, kind_of};
+pub use model::{ClosedAddress, Location, MissingSwitch, Model, Unreplicated, kind_of};
 pub use notes::{Note, NoteKind, Notes, some_of};
 pub use parts::{Part, merge, needs_nodes, why_no_cluster};
 pub use read::archive::{has_listing_ending, is_named_after_cmdlet, unzip};
 pub use read::{INPUT_BYTES_MAX, Input, Parsed, is_listing};
 pub use record::{Place, Problem};
 pub use snapshot::RULE;
+pub use snapshot::machines::LooseGuest;
 pub use snapshot::replicas::server_of;
 pub use timers::StorageTimers;
 pub use unknown::{Fact, Unknown};
@@ -56,9 +57,11 @@ pub struct Listed {
     pub snapshot: Snapshot,
     /// Notes on assumptions, and on input that was not read.
     pub notes: Notes,
+    /// The running virtual machines on its nodes that are no roles.
+    pub loose_guests: Vec<LooseGuest>,
     coverage: coverage::Coverage,
     timers: StorageTimers,
-    replication: Vec<replication::ReplicationGroup>,
+    stretch: stretch::Stretch,
     rules: Vec<snapshot::affinity::AffinityRule>,
 }
 
@@ -69,7 +72,8 @@ impl Listed {
             notes: Notes::default(),
             coverage: coverage::Coverage::default(),
             rules: Vec::new(),
-            replication: Vec::new(),
+            stretch: stretch::Stretch::default(),
+            loose_guests: Vec::new(),
             timers: StorageTimers::default(),
         }
     }
@@ -123,9 +127,10 @@ pub fn combine(files: impl ExactSizeIterator<Item = Parsed>) -> Result<Listed, P
     }
     let inventory = inventory::Inventory::of(listings, &mut notes);
     let inventory = inventory.map_err(|problem| foreign.unwrap_or(problem))?;
-    let (snapshot, rules) = snapshot::build(&inventory, &mut notes)?;
+    let (mut snapshot, rules, loose_guests) = snapshot::build(&inventory, &mut notes)?;
     Ok(Listed {
-        replication: replication::groups(&inventory)?,
+        stretch: stretch::Stretch::of(&inventory, &mut snapshot, &mut notes)?,
+        loose_guests,
         timers: StorageTimers::of(&inventory, &mut notes),
         snapshot,
         notes,

@@ -41,6 +41,9 @@ pub struct Note {
     pub text: String,
     /// The objects or properties that it is about; none if it is about the whole cluster.
     pub about: Vec<String>,
+    /// Whether it only names properties without effect, which short reports leave out.
+    #[serde(skip)]
+    pub is_detail: bool,
 }
 
 impl fmt::Display for Note {
@@ -71,6 +74,8 @@ pub struct Notes {
     of_file: BTreeSet<String>,
     /// The texts of the notes that limit a verdict so much that its headline names them.
     caveats: BTreeSet<String>,
+    /// The texts of the notes on properties without effect.
+    details: BTreeSet<String>,
 }
 
 impl Notes {
@@ -88,6 +93,7 @@ impl Notes {
         }
         self.of_file.extend(other.of_file);
         self.caveats.extend(other.caveats);
+        self.details.extend(other.details);
     }
 
     pub(crate) fn assume(&mut self, text: &str, about: &str) {
@@ -114,6 +120,13 @@ impl Notes {
         self.caveats.insert(text.to_owned());
     }
 
+    /// Adds a note that a property of the objects `noun` has no effect in a lab.
+    pub(crate) fn add_without_effect(&mut self, noun: &str, property: &str) {
+        let text = format!("properties of {noun} that have no effect here");
+        self.omit(&text, property);
+        self.details.insert(text);
+    }
+
     /// Returns whether the headline of an audit has to name a note.
     #[must_use]
     pub fn is_caveat(&self, note: &Note) -> bool {
@@ -131,6 +144,7 @@ impl Notes {
             kind: *kind,
             text: text.clone(),
             about: about.iter().cloned().collect(),
+            is_detail: self.details.contains(text),
         })
     }
 }

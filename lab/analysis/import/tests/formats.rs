@@ -177,7 +177,7 @@ fn ambiguous_input_is_refused_at_its_line() {
         2,
         "nested too deeply",
     );
-    assert_refused("{\"looksalive\": 6}", 1, "version 6");
+    assert_refused("{\"looksalive\": 7}", 1, "version 7");
 }
 
 #[test]

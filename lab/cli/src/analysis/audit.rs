@@ -22,8 +22,8 @@ use crate::terminal::progress::with_progress;
 /// Play every failure on a copy of a cluster: what takes it down, and what fixes it
 ///
 /// Takes what `import` does, or one lab file. Exits with 1 if the loss of one node or of the
-/// witness leaves a role down, with 2 if the input does not allow that assessment, and otherwise
-/// with 0. Nothing on the cluster is changed.
+/// witness leaves a role down or a setting is an error, with 2 if the input does not allow that
+/// assessment, and otherwise with 0. Nothing on the cluster is changed.
 #[derive(Debug, Args)]
 pub(crate) struct Audit {
     #[command(flatten)]
@@ -199,13 +199,16 @@ impl Audit {
     }
 
     fn print(&self, report: &::audit::Report) -> anyhow::Result<()> {
-        let hint = match &self.report {
-            _ if report.findings.is_empty() => String::new(),
-            Some(folder) => format!(
+        let replayed = report.findings.iter().position(|it| !it.lab.is_empty());
+        let hint = match (replayed, &self.report) {
+            (None, _) => String::new(),
+            (Some(at), Some(folder)) => format!(
                 "\nReplay a finding: looksalive run {}\n",
-                folder.join(report::lab_name(1)).display()
+                folder.join(report::lab_name(at + 1)).display()
             ),
-            None => "\n`--report FOLDER` writes a lab file that replays each finding.\n".to_owned(),
+            (Some(_), None) => {
+                "\n`--report FOLDER` writes a lab file that replays each finding.\n".to_owned()
+            }
         };
         match self.format {
             Format::Text => output::print_text(&format!("{report}{hint}"))?,

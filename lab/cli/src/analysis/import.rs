@@ -103,7 +103,7 @@ impl Import {
                 .map(|it| member(&model, it))
                 .transpose()?;
             let text = model.lab_file(lost)?;
-            tell(model.notes.all());
+            tell(model.notes.all().filter(|it| !it.is_detail));
             Ok(text)
         }))
     }

@@ -1,5 +1,7 @@
 //! Remedies for the whole cluster: its nodes, votes, witness and networks.
 
+use std::collections::BTreeSet;
+
 use admin_api::{Kind, NodeState, ResourceState, StartOption, Value};
 use import::{Location, RULE};
 use lab_file::model::Selector;
@@ -7,6 +9,18 @@ use lab_file::model::Selector;
 use super::{Effect, NewWitness, Remedy, Search, is, remedy, string};
 use crate::causes::DISK_ONLY;
 use crate::step;
+
+pub(crate) const NO_WITNESS: &str = "there is no witness";
+
+/// Returns the weakness of a witness share at this location, as a clause.
+pub(crate) fn cause_of_share(location: &Location) -> Option<&'static str> {
+    match location {
+        Location::Node(_) => Some("the witness share is on a node of the cluster"),
+        Location::Role(_) => Some("the witness share is in a role of the cluster"),
+        Location::Site(_) => Some("the witness is at one of the sites"),
+        _ => None,
+    }
+}
 
 impl Search<'_> {
     pub(super) fn start_nodes(&self) -> Option<Remedy> {
@@ -52,17 +66,14 @@ impl Search<'_> {
 
     pub(super) fn new_witness(&self) -> Option<Remedy> {
         let cause = match (self.snapshot.witness(), &self.baseline.witness) {
-            (None, _) => "there is no witness",
+            (None, _) => NO_WITNESS,
             (Some(it), _) if it.state == ResourceState::Failed => "the witness has failed",
             _ if self.snapshot.is_disk_only() => DISK_ONLY.text,
             (Some(it), _) if it.disk.is_some() => {
                 "the witness is a disk, which fails with its array and stays with a node that \
                  has lost its network"
             }
-            (_, Location::Node(_)) => "the witness share is on a node of the cluster",
-            (_, Location::Role(_)) => "the witness share is in a role of the cluster",
-            (_, Location::Site(_)) => "the witness is at one of the sites",
-            _ => return None,
+            (_, location) => cause_of_share(location)?,
         };
         self.witness_outside(cause)
     }
@@ -116,15 +127,10 @@ impl Search<'_> {
     }
 
     fn witness_outside(&self, cause: &str) -> Option<Remedy> {
-        let is_in_azure = self.subject.model().is_some_and(|it| it.is_in_azure);
         let is_disk = self.snapshot.witness().is_some_and(|it| it.disk.is_some());
-        let witness = if is_in_azure {
-            NewWitness::Cloud
-        } else {
-            NewWitness::Share
-        };
+        let witness = NewWitness::outside(self.subject);
         let mut line = witness.powershell();
-        if is_in_azure && is_disk {
+        if witness == NewWitness::Cloud && is_disk {
             line += "  # Microsoft advises otherwise: a disk witness with shared disks";
         }
         let mut remedy = remedy(cause, [line], [witness.step()]);
@@ -150,6 +156,25 @@ impl Search<'_> {
         );
         let cause = format!("networks carry no heartbeats: {}", self.for_people(&names));
         Some(remedy(&cause, [line], steps))
+    }
+
+    /// Opens the networks to clients on which addresses cannot come online (event 1223).
+    pub(super) fn admit_clients(&self) -> Option<Remedy> {
+        let played = self.by_role(self.snapshot);
+        let (mut names, mut steps) = (BTreeSet::new(), Vec::new());
+        for address in &self.subject.model()?.closed_addresses {
+            let own = played.get(&address.role).into_iter().flatten().copied();
+            let own = Vec::from_iter(own.filter(|it| it.name == address.name));
+            steps.extend(Self::own(&own, &Vec::from_iter(&address.nodes)));
+            names.insert(address.network.clone());
+        }
+        let names = Vec::from_iter(names);
+        let line = format!(
+            "Get-ClusterNetwork {} | ForEach-Object {{ $_.Role = 3 }}",
+            self.strings(&names)
+        );
+        let cause = format!("networks admit no clients: {}", self.for_people(&names));
+        (!steps.is_empty()).then(|| remedy(&cause, [line], steps))
     }
 
     pub(super) fn use_dynamic_quorum(&self) -> Option<Remedy> {

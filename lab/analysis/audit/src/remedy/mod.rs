@@ -20,8 +20,10 @@ use crate::step;
 use crate::step::Step;
 use crate::subject::Subject;
 
+pub(crate) use cluster::{NO_WITNESS, cause_of_share};
+pub(crate) use networking::{SAME_PROBE_PORT, probe_ports, set_probe_port};
 pub(crate) use replicas::group_path;
-pub(crate) use timers::Timer;
+pub(crate) use timers::{THRESHOLD_MAX, Timer};
 pub use witness::NewWitness;
 
 /// The time that the cluster gets to act on a change.
@@ -130,8 +132,10 @@ impl<'a> Search<'a> {
             self.share_files(),
             self.add_switches(),
             self.separate_probe_ports(),
+            self.admit_clients(),
             self.depend_on_any_address(),
             self.add_owners(),
+            self.replicate_disks(),
             self.install_elsewhere(),
             self.set_on_groups(("Priority", 0, 2_000), "the priority is No Auto Start"),
             self.set_on_groups(

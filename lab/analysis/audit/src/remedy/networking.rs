@@ -5,10 +5,26 @@ use std::collections::BTreeSet;
 use admin_api::snapshot::ResourceInfo;
 use base::restype::PROBE_PORT;
 use base::restype::ResourceKind;
-use import::{kind_of, some_of};
+use import::{MissingSwitch, kind_of, some_of};
 use lab_file::edit::quote;
 
 use super::{Change, Command, Remedy, Search, for_roles, string};
+
+pub(crate) const SAME_PROBE_PORT: &str = "two addresses have the same ProbePort";
+
+/// Returns the probe ports in the order in which Microsoft's guides use them.
+pub(crate) fn probe_ports() -> impl Iterator<Item = u64> {
+    (1..=59_999).rev()
+}
+
+/// Returns the command that gives an address a probe port.
+pub(crate) fn set_probe_port(address: &str, port: u64) -> String {
+    format!(
+        "Get-ClusterResource {} | Set-ClusterParameter {PROBE_PORT} {port}  # then restart the \
+         role, and change the load balancer's probe and the firewall",
+        string(address)
+    )
+}
 
 impl<'a> Search<'a> {
     /// Lets the name of a role depend on any of its addresses, if it has left some out.
@@ -68,8 +84,7 @@ impl<'a> Search<'a> {
     pub(super) fn separate_probe_ports(&self) -> Option<Remedy> {
         let port = |it: &ResourceInfo| it.private.get(PROBE_PORT)?.number().filter(|it| *it > 0);
         let taken = BTreeSet::from_iter(self.snapshot.resources.iter().filter_map(port));
-        // Microsoft's guides count down from this port.
-        let mut free = (1..=59_999).rev().filter(|it| !taken.contains(it));
+        let mut free = probe_ports().filter(|it| !taken.contains(it));
         let (mut used, mut keys, mut changes) = (BTreeSet::new(), String::new(), Vec::new());
         let core = self.snapshot.resources.iter().filter(|it| it.core);
         used.extend(core.filter_map(port));
@@ -84,17 +99,13 @@ impl<'a> Search<'a> {
                 keys.extend((at == 0).then(|| format!("    {}:\n      resources:\n", quote(role))));
                 let name = quote(&address.name);
                 keys += &format!("        {name}: {{ properties: {{ {PROBE_PORT}: {new} }} }}\n");
-                lines.push(format!(
-                    "Get-ClusterResource {} | Set-ClusterParameter {PROBE_PORT} {new}  # then \
-                     restart the role, and change the load balancer's probe and the firewall",
-                    string(self.subject.resource_name(address))
-                ));
+                lines.push(set_probe_port(self.subject.resource_name(address), new));
             }
             used.extend(ports);
             let steps = Vec::new();
             changes.extend((!lines.is_empty()).then_some(Change { role, lines, steps }));
         }
-        let remedy = for_roles("two addresses have the same ProbePort", changes.into_iter())?;
+        let remedy = for_roles(SAME_PROBE_PORT, changes.into_iter())?;
         // The role that keeps its port is harmed too, so the remedy is one of the whole cluster.
         let fix = remedy
             .fix
@@ -109,34 +120,32 @@ impl<'a> Search<'a> {
         })
     }
 
-    /// Advises to create the virtual switches that hosts lack. Their adapters are not known, so
-    /// there is no command.
+    /// Advises to create the virtual switches that hosts lack, or to make them external. Their
+    /// adapters are not known, so there is no command.
     pub(super) fn add_switches(&self) -> Option<Remedy> {
-        let (played, mut missing) = (self.by_role(self.snapshot), Vec::new());
-        let change = |(role, (switch, nodes)): (&'a String, &(String, Vec<String>))| {
-            let steps = Self::own(played.get(role)?, &Vec::from_iter(nodes));
-            missing.push(format!("{switch} on {}", self.for_people(nodes)));
-            Some(Change {
-                role,
-                lines: Vec::new(),
-                steps,
-            })
+        let (played, mut missing) = (self.by_role(self.snapshot), BTreeSet::new());
+        let change = |(role, switches): (&'a String, &'a Vec<MissingSwitch>)| {
+            let nodes = Vec::from_iter(switches.iter().map(|it| &it.node));
+            let steps = Self::own(played.get(role)?, &nodes);
+            missing.extend(switches.iter().map(|it| {
+                let place = format!("{} on {}", it.name, self.subject.name(&it.node));
+                (it.is_inner, place)
+            }));
+            let lines = Vec::new();
+            Some(Change { role, lines, steps })
         };
-        let changes = self
-            .subject
-            .model()?
-            .missing_switches
-            .iter()
-            .filter_map(change);
-        let remedy = for_roles(
-            "the other nodes lack the virtual switch of a virtual machine",
-            changes,
-        )?;
-        missing.sort();
-        missing.dedup();
-        Some(remedy.saying(format!(
-            "Create it with New-VMSwitch: {}.",
-            some_of(&missing)
-        )))
+        let roles = self.subject.model()?.missing_switches.iter();
+        let cause = "the other nodes lack the virtual switch of a virtual machine";
+        let remedy = for_roles(cause, roles.filter_map(change))?;
+        let sentence = |(is_inner, advice): (bool, &str)| {
+            let places = missing.iter().filter(|it| it.0 == is_inner);
+            let places = Vec::from_iter(places.map(|it| it.1.clone()));
+            (!places.is_empty()).then(|| format!("{advice}: {}.", some_of(&places)))
+        };
+        let advice = [
+            (false, "Create it with New-VMSwitch"),
+            (true, "Make it external with Set-VMSwitch"),
+        ];
+        Some(remedy.saying(Vec::from_iter(advice.into_iter().filter_map(sentence)).join(" ")))
     }
 }

@@ -7,7 +7,7 @@ use admin_api::{Kind, Snapshot};
 use import::{kind_of, some_of};
 use lab_file::model::Selector;
 
-use super::{Change, Remedy, Search, for_roles, is, string};
+use super::{Change, Remedy, Search, for_roles, is, remedy, string};
 use crate::step;
 use crate::step::Step;
 
@@ -81,7 +81,12 @@ impl<'a> Search<'a> {
     pub(super) fn add_owners(&self) -> Option<Remedy> {
         let played = self.by_role(self.snapshot);
         let change = |(role, own): Resources<'a>| {
-            let nodes = self.capable(&own);
+            let mut nodes = self.capable(&own);
+            let unreplicated = self
+                .subject
+                .model()
+                .and_then(|it| it.unreplicated.get(role));
+            nodes.retain(|node| unreplicated.is_none_or(|it| it.site.contains(node)));
             let lacks = |it: &&&ResourceInfo| {
                 !it.possible_owners.is_empty()
                     && nodes.iter().any(|node| !it.possible_owners.contains(node))
@@ -114,6 +119,29 @@ impl<'a> Search<'a> {
             "no other node is a possible owner",
             self.restricted().filter_map(change),
         )
+    }
+
+    /// Advises to replicate the disks that only one site reaches. That needs disks at the other
+    /// site, so there is no command.
+    pub(super) fn replicate_disks(&self) -> Option<Remedy> {
+        let (played, listed) = (self.by_role(self.snapshot), self.by_role(self.listed));
+        let (mut steps, mut disks) = (Vec::new(), Vec::new());
+        for (role, unreplicated) in &self.subject.model()?.unreplicated {
+            let (Some(played), Some(listed)) = (played.get(role), listed.get(role)) else {
+                continue;
+            };
+            let mut nodes = self.capable(listed);
+            nodes.retain(|it| !unreplicated.site.contains(it));
+            steps.extend(Self::own(played, &nodes));
+            disks.extend(unreplicated.disks.iter().cloned());
+        }
+        let change = format!(
+            "Replicate it with New-SRPartnership, or move its data to a replicated disk: {}.",
+            some_of(&disks)
+        );
+        // The guests on a shared volume are harmed too, so the remedy is one of the whole cluster.
+        let cause = "a disk has no copy at the other site";
+        (!steps.is_empty()).then(|| remedy(cause, [], steps).saying(change))
     }
 
     /// Advises to install SQL Server on more nodes. Only its setup can do that, so there is no

@@ -7,7 +7,7 @@ use super::{Remedy, Search, remedy, string};
 use crate::step;
 
 /// The largest heartbeat threshold that Windows accepts.
-const THRESHOLD_MAX: u64 = 120;
+pub(crate) const THRESHOLD_MAX: u64 = 120;
 
 /// A timeout whose expiry causes a failover.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -8,6 +8,7 @@ use lab_file::model::{Lab, NetworkRole};
 use super::string;
 use crate::step;
 use crate::step::Step;
+use crate::subject::Subject;
 
 /// The name of its endpoint or array in the lab.
 const NAME: &str = "new-witness";
@@ -24,6 +25,14 @@ pub enum NewWitness {
 }
 
 impl NewWitness {
+    /// Returns the witness outside the cluster and its sites that suits a cluster.
+    pub(crate) fn outside(subject: &Subject) -> Self {
+        match subject.model().is_some_and(|it| it.is_in_azure) {
+            true => Self::Cloud,
+            false => Self::Share,
+        }
+    }
+
     /// Returns the command that makes it the witness.
     pub(crate) fn powershell(&self) -> String {
         let option = match self {

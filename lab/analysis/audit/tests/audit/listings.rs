@@ -195,7 +195,14 @@ fn a_tie_that_is_not_listed_is_broken_against_each_node_and_a_listed_one_is_not(
 fn a_state_that_the_lab_does_not_come_to_makes_lab_and_audit_inconclusive() {
     // Dynamic quorum would take one of these two votes.
     let text = fixture("vote-elm.txt").replace("1             0", "1             1");
-    let report = audit(&text);
+    // Without a witness these two nodes fail the audit even if nothing is played.
+    assert_eq!(audit(&text).summary(), "failed: there is no witness");
+    let file = b"accept: 1\nfindings: [{ cause: there is no witness, reason: known }]";
+    let options = Options {
+        acceptance: lab_file::Acceptance::check("accept.yaml", file).1.unwrap(),
+        ..Options::default()
+    };
+    let report = audit_with(read(&text), &options).report;
     assert_eq!(
         (report.verdict, report.failures.len()),
         (Verdict::Inconclusive, 0)

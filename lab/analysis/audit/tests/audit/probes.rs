@@ -22,12 +22,13 @@ fn audit(subnets: usize, ports: &[(&str, &str)]) -> Report {
 fn an_address_that_moves_within_a_subnet_needs_a_probe_port() {
     let report = audit(1, &[("HR", "59999"), ("PAY", "0")]);
     let summary = report.summary();
+    let wanted = "failed: clients do not reach SQL Server (PAY); outages lack the 10 to 15 s";
+    assert!(summary.starts_with(wanted), "{report}");
+    let fix = &report.findings[0].fix.as_ref().expect("a fix").powershell;
     assert!(
-        summary.starts_with("inconclusive: clients do not reach"),
+        fix.contains("(PAY)' | Set-ClusterParameter ProbePort 59998"),
         "{report}"
     );
-    let rest = ": SQL Server (PAY); outages lack the 10 to 15 s";
-    assert!(summary.contains(rest), "{summary}");
     assert_eq!(
         audit(2, &[("HR", "0"), ("PAY", "0")]).verdict,
         Verdict::Passed
@@ -83,5 +84,6 @@ fn a_shared_probe_port_is_named_even_if_other_nodes_take_the_role() {
             is_named,
             "{report}"
         );
+        assert_eq!(report.verdict == Verdict::Failed, is_named, "{report}");
     }
 }

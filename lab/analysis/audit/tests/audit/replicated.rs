@@ -113,16 +113,59 @@ fn a_state_that_was_not_collected_is_assumed_in_the_headline() {
 }
 
 #[test]
-fn a_disk_without_a_copy_prevents_a_pass() {
+fn a_disk_without_a_copy_keeps_its_role_at_one_site() {
     let cluster = file_server().disk("Archive").replicated();
     let report =
         listed(cluster, "Synchronous", "ContinuouslyReplicating", "E:").audit(&Options::default());
-    assert_eq!(report.verdict, Verdict::Inconclusive, "{report}");
+    let summary = report.summary();
     assert!(
-        report
-            .summary()
-            .contains("which disks Storage Replica copies"),
+        summary.contains(", but not always the loss of a site"),
         "{report}"
+    );
+    assert_eq!(
+        loss_of_source(&report).data_at_risk[ROLE],
+        DataAtRisk::NoCopy
+    );
+    let change = report.findings[0].change.as_ref().unwrap();
+    assert!(change.ends_with(&format!("a disk of {ROLE}.")), "{report}");
+}
+
+#[test]
+fn an_asynchronous_copy_takes_over_by_itself_only_after_2016() {
+    for (release, stays_down) in [("2016", true), ("2019", false)] {
+        let cluster = Cluster::new(release, 4, 2, Witness::Cloud).server("File Server", "FS1", 1);
+        let status = "ContinuouslyReplicating_InRPO";
+        let report = listed(cluster.replicated(), "Asynchronous", status, "E:")
+            .with("SRGroup", status, "IsAutoFailover", true)
+            .audit(&Options::default());
+        let outage = loss_of_source(&report).outages[ROLE];
+        assert_eq!(outage.stays_down, stays_down, "{report}");
+        let risk = format!("; data at risk with its site: the last writes of {ROLE}");
+        assert!(report.summary().contains(&risk), "{report}");
+    }
+}
+
+#[test]
+fn a_copy_is_in_another_cluster_only_if_its_computer_or_the_one_site_says_so() {
+    let one_end = |computer: Option<&str>| {
+        collected(|cluster| {
+            let mut cluster = cluster.without(&["769ed871-af03-5f7f-9766-5bc4fa35ff25"]);
+            cluster.remove("SRGroup", "Replication 2");
+            cluster.file["SRPartnership"][0]["SourceComputerName"] = json!("CLU1");
+            cluster.file["SRPartnership"][0]["DestinationComputerName"] = json!(computer);
+            cluster
+        })
+    };
+    let unknown = one_end(None).to_string();
+    assert!(
+        unknown.contains("which disks Storage Replica copies"),
+        "{unknown}"
+    );
+    let foreign = one_end(Some("CLU2.corp.example")).to_string();
+    assert!(foreign.contains("in another cluster"), "{foreign}");
+    assert!(
+        !foreign.contains("which disks Storage Replica"),
+        "{foreign}"
     );
 }
 

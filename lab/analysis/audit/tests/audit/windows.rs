@@ -316,6 +316,23 @@ impl Cluster {
         self
     }
 
+    /// Removes the rows of a section that have the text `key` anywhere.
+    pub(crate) fn remove(&mut self, section: &str, key: &str) {
+        let rows = self.file[section].as_array_mut().unwrap();
+        rows.retain(|row| row.as_object().unwrap().values().all(|it| it != key));
+        self.file["Counts"][section] = rows.len().into();
+    }
+
+    /// Removes the rows of all sections that have one of these texts anywhere.
+    pub(crate) fn without(mut self, keys: &[&str]) -> Self {
+        let sections = self.file.as_object().unwrap().iter();
+        let sections = Vec::from_iter(sections.filter(|it| it.1.is_array()).map(|it| it.0.clone()));
+        for section in sections.iter().filter(|it| *it != "Errors") {
+            keys.iter().for_each(|key| self.remove(section, key));
+        }
+        self
+    }
+
     /// Audits the collector's file.
     pub(crate) fn audit(&self, options: &audit::Options) -> audit::Report {
         super::audit_with(super::read(&self.file.to_string()), options).report

@@ -122,7 +122,12 @@ impl Model {
 
     fn find_unknown_topology(&mut self) {
         let snapshot = &self.snapshot;
-        let subnets = snapshot.networks.iter().filter(|it| role(it) == 3).count();
+        let closed = snapshot
+            .networks
+            .iter()
+            .filter(|it| self.is_closed(it))
+            .count();
+        let subnets = snapshot.networks.iter().filter(|it| role(it) == 3).count() + closed;
         // A role without an address in every subnet stays down on the nodes of the other subnets.
         let lacks_address = self.resources_by_group().values().any(|own| {
             let addresses = own
@@ -153,6 +158,7 @@ impl Model {
             );
         }
         let is_doubtful = lacks_address
+            || closed > 0
             || self.unknowns.expects(Kind::Interface)
             || self.unknowns.has(Kind::Interface);
         unattached
@@ -295,7 +301,7 @@ impl Model {
             .snapshot
             .networks
             .iter()
-            .filter(|it| role(it) == 3)
+            .filter(|it| role(it) == 3 || self.is_closed(it))
             .map(|it| &it.name)
             .collect();
         let is_listed = |it: &ResourceInfo| {

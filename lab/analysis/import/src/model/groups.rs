@@ -287,7 +287,8 @@ impl Model {
         possible
     }
 
-    /// Returns whether a node is in a subnet of each address that a group's resources need.
+    /// Returns whether a node is in a subnet of each address that a group's resources need, and
+    /// that subnet admits clients.
     pub(crate) fn has_addresses(&self, own: &[&ResourceInfo], node: &str) -> bool {
         let fits = |it: &&ResourceInfo| {
             let network = it.private.get("Network").filter(|_| is_address(it));
@@ -295,7 +296,11 @@ impl Model {
                 || network.is_none_or(|it| self.is_attached(node, &it.to_string()))
                 || self.has_alternative(it, own, node)
         };
-        own.iter().all(fits)
+        let is_closed = self.closed_addresses.iter().any(|address| {
+            address.nodes.iter().any(|it| it == node)
+                && own.iter().any(|it| it.group == address.role)
+        });
+        !is_closed && own.iter().all(fits)
     }
 
     /// Returns whether all that depends on an address can use another one on a node.

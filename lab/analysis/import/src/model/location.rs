@@ -74,7 +74,7 @@ impl Model {
                 .iter()
                 .any(|it| it.virtual_disks.iter().any(|it| it.disk == disk))
         };
-        if disks.any(|it| !is_pooled(it) && self.partnership(it).is_none()) {
+        if disks.any(|it| !is_pooled(it) && !self.is_at_site(it)) {
             let on_node = self.unknowns.add(Fact::ArrayServer, false, "");
             self.array = worst(on_node, self.unknowns.add(Fact::ArraySite, true, ""));
         }

@@ -8,7 +8,9 @@ use base::restype::Hosted;
 
 use super::{Model, kind_of};
 use crate::kind::Kind;
-use crate::snapshot::machines::{ASSIGNED, CAPACITY, FILES, FREE, STARTUP, SWITCHES};
+use crate::snapshot::machines::{
+    ASSIGNED, CAPACITY, FILES, FREE, INNER_SWITCHES, STARTUP, SWITCHES,
+};
 use crate::unknown::Fact;
 
 /// The kind of storage that a virtual machine's file is on.
@@ -21,6 +23,27 @@ enum Storage {
     /// A local disk of the owner.
     Local,
     Unknown,
+}
+
+/// A virtual switch that a node lacks.
+#[derive(Clone, Debug)]
+pub struct MissingSwitch {
+    /// The node's name in the lab.
+    pub node: String,
+    /// The name of the switch.
+    pub name: String,
+    /// Whether the node has a switch of that name, which is not external.
+    pub is_inner: bool,
+}
+
+impl MissingSwitch {
+    fn on(node: &NodeInfo, name: &str) -> Self {
+        Self {
+            node: node.name.clone(),
+            name: name.to_owned(),
+            is_inner: has_switch(node, INNER_SWITCHES, name) == Some(true),
+        }
+    }
 }
 
 impl Model {
@@ -84,10 +107,12 @@ impl Model {
             .map(|it| (self.storage_of(&it, has_disk, volumes), it))
             .collect();
         let has = |wanted: Storage| places.iter().find(|it| it.0 == wanted);
-        let listed = places.iter().find_map(|it| match it.0 {
+        let listed = places.iter().filter_map(|it| match it.0 {
             Storage::Volume(volume) => volume,
             _ => None,
         });
+        // A guest of a lab has one volume, so it gets the one that fares worst without its site.
+        let listed = listed.min_by_key(|it| self.safety_of(&all[*it]));
         let in_lab = machine.guest.as_ref().map(|it| &it.volume);
         let in_lab = in_lab.map(|disk| volumes.iter().copied().find(|it| all[*it].disk == *disk));
         let only =
@@ -121,34 +146,46 @@ impl Model {
     }
 
     /// Takes the nodes that lack one of a virtual machine's switches out of its possible owners. A
-    /// migration there fails, and after a failover no client would reach the guest.
+    /// migration there fails, and after a failover no client would reach the guest. A switch that
+    /// is external on the owner must be so on the other node too.
     fn keep_near_switches(&mut self, at: usize, owner: &String) {
-        let switches = |of: &Properties| match of.get(SWITCHES) {
-            Some(Value::Texts(names)) => Some(names.clone()),
-            _ => None,
+        let (nodes, machine) = (&self.snapshot.nodes, &self.snapshot.resources[at]);
+        let needed = switches(&machine.private, SWITCHES).unwrap_or_default();
+        let is_inner = |node: &NodeInfo, name| has_switch(node, INNER_SWITCHES, name) == Some(true);
+        let is_external = |node: &NodeInfo, name| {
+            has_switch(node, SWITCHES, name) == Some(true) && !is_inner(node, name)
         };
-        let machine = &mut self.snapshot.resources[at];
-        let needed = switches(&machine.private).unwrap_or_default();
-        let lacking = |node: &NodeInfo| {
-            let own = switches(&node.private).filter(|_| node.name != *owner)?;
-            let is_there = |name: &&String| own.iter().any(|it| it.eq_ignore_ascii_case(name));
-            Some((
-                needed.iter().find(|it| !is_there(it))?.clone(),
-                node.name.clone(),
-            ))
-        };
-        let (missing, nodes): (Vec<_>, Vec<_>) =
-            self.snapshot.nodes.iter().filter_map(lacking).unzip();
-        let Some(switch) = missing.into_iter().next() else {
+        let Some(home) = nodes.iter().find(|it| it.name == *owner) else {
             return;
         };
-        if machine.possible_owners.is_empty() {
-            let all = self.snapshot.nodes.iter();
-            machine.possible_owners = all.map(|it| it.name.clone()).collect();
+        let lacking = |node: &NodeInfo| {
+            let lacks = |name: &&String| {
+                has_switch(node, SWITCHES, name) == Some(false)
+                    || (has_switch(node, INNER_SWITCHES, name) == Some(true)
+                        && has_switch(home, INNER_SWITCHES, name) != Some(true))
+            };
+            Some(MissingSwitch::on(node, needed.iter().find(lacks)?))
+        };
+        let others = nodes.iter().filter(|it| it.name != *owner);
+        let missing = Vec::from_iter(others.filter_map(lacking));
+        // A private switch beside an external one is a design, unless other hosts differ.
+        let is_cut_off = needed.iter().all(|it| is_inner(home, it));
+        let lost = needed.iter().find(|name| {
+            is_inner(home, name) && (is_cut_off || nodes.iter().any(|it| is_external(it, name)))
+        });
+        let (role, lost) = (
+            machine.group.clone(),
+            lost.map(|it| MissingSwitch::on(home, it)),
+        );
+        self.cut_off_guests
+            .extend(lost.map(|it| (role.clone(), it)));
+        if missing.is_empty() {
+            return;
         }
-        machine.possible_owners.retain(|it| !nodes.contains(it));
-        let role = machine.group.clone();
-        self.missing_switches.insert(role, (switch, nodes));
+        let may_own = |it: &&String| machine.allows(it) && missing.iter().all(|on| on.node != **it);
+        let owners = nodes.iter().map(|it| &it.name).filter(may_own);
+        self.snapshot.resources[at].possible_owners = owners.cloned().collect();
+        self.missing_switches.insert(role, missing);
     }
 
     /// Names the storage of a virtual machine with these files, shared volume and own disks.
@@ -258,6 +295,19 @@ impl Model {
             }
         }
     }
+}
+
+fn switches<'a>(of: &'a Properties, list: &str) -> Option<&'a [String]> {
+    match of.get(list)? {
+        Value::Texts(names) => Some(names),
+        _ => None,
+    }
+}
+
+/// Returns whether a list of a node has a switch; `None` if the node has no such list.
+fn has_switch(node: &NodeInfo, list: &str, name: &str) -> Option<bool> {
+    let mut names = switches(&node.private, list)?.iter();
+    Some(names.any(|it| it.eq_ignore_ascii_case(name)))
 }
 
 fn mebibytes(bytes: u64) -> u64 {

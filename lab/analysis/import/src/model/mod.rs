@@ -2,6 +2,7 @@
 //! is recorded as a note.
 
 mod addresses;
+mod closed;
 mod foreign;
 mod gaps;
 mod groups;
@@ -13,6 +14,7 @@ pub(crate) mod properties;
 mod replicas;
 mod replication;
 mod resources;
+mod rules;
 mod storage;
 mod system;
 mod topology;
@@ -26,11 +28,15 @@ use base::restype::{ResourceKind, Runner};
 
 use crate::notes::{NoteKind, Notes};
 use crate::snapshot::affinity::AffinityRule;
+use crate::stretch::Partnership;
 use crate::unknown::{Unknown, Unknowns};
 use crate::{Listed, StorageTimers};
 
 pub(crate) use addresses::Subnet;
+pub use closed::ClosedAddress;
 pub use location::Location;
+pub use machines::MissingSwitch;
+pub use replication::Unreplicated;
 
 /// A real cluster, reduced to what a lab can reproduce.
 #[derive(Clone, Debug)]
@@ -48,9 +54,18 @@ pub struct Model {
     /// The roles of virtual machines that have a file on a local disk, each with the path of that
     /// file.
     pub local_files: BTreeMap<String, String>,
-    /// The roles of virtual machines whose virtual switch another node lacks, each with that switch
-    /// and the nodes that lack it.
-    pub missing_switches: BTreeMap<String, (String, Vec<String>)>,
+    /// The roles of virtual machines whose virtual switches other nodes lack.
+    pub missing_switches: BTreeMap<String, Vec<MissingSwitch>>,
+    /// The roles of virtual machines whose switch is not external on their own node.
+    pub cut_off_guests: BTreeMap<String, MissingSwitch>,
+    /// The addresses on networks that admit no clients.
+    pub closed_addresses: Vec<ClosedAddress>,
+    /// The addresses in Azure that need a probe port, and have none.
+    pub unprobed: Vec<ResourceInfo>,
+    /// The roles of a stretch cluster whose disks only one site reaches.
+    pub unreplicated: BTreeMap<String, Unreplicated>,
+    /// Whether the arrays of the sites stand for pools of Storage Spaces Direct.
+    pub has_site_pools: bool,
     /// The roles with addresses that no name depends on.
     pub loose_addresses: BTreeMap<String, Vec<ResourceInfo>>,
     /// The lab's pool with the virtual disks that are not healthy although all nodes are up.
@@ -75,7 +90,10 @@ pub struct Model {
     /// The arrays that some members do not reach, by those members.
     pub lost_paths: BTreeMap<Vec<String>, String>,
     /// The arrays that Storage Replica replicates, by name.
-    pub(crate) replicated: BTreeMap<String, replication::Partnership>,
+    pub(crate) replicated: BTreeMap<String, Partnership>,
+    /// The arrays with the other disks of a stretch cluster, each with the real names of the nodes
+    /// that reach it.
+    site_arrays: BTreeMap<String, Vec<String>>,
     /// The timers for which the nodes hold I/O.
     pub timers: StorageTimers,
     pub(crate) rules: Vec<AffinityRule>,
@@ -111,16 +129,7 @@ impl Model {
             .is_empty()
             .then(|| listed.coverage.clone());
         let (snapshot, mut notes) = (listed.snapshot.clone(), listed.notes.clone());
-        let generation = generation
-            .or_else(|| snapshot.generation.parse().ok())
-            .unwrap_or_else(|| {
-                let usual = Generation::default();
-                notes.assume(
-                    &format!("the release is {usual}; `--release` names another"),
-                    "",
-                );
-                usual
-            });
+        let generation = generation.unwrap_or_else(|| release(&snapshot, &mut notes));
         let mut model = Self {
             is_disk_only: snapshot.is_disk_only(),
             listed: snapshot.clone(),
@@ -128,6 +137,12 @@ impl Model {
             array: Location::Outside,
             local_files: BTreeMap::new(),
             missing_switches: BTreeMap::new(),
+            cut_off_guests: BTreeMap::new(),
+            closed_addresses: Vec::new(),
+            unprobed: Vec::new(),
+            unreplicated: BTreeMap::new(),
+            has_site_pools: false,
+            site_arrays: BTreeMap::new(),
             loose_addresses: BTreeMap::new(),
             degraded_pool: None,
             is_in_azure: topology::is_in_azure(&snapshot),
@@ -149,7 +164,7 @@ impl Model {
             notes,
             generation,
         };
-        model.adapt_replication(&listed.replication);
+        model.adapt_replication(&listed.stretch);
         model.adapt();
         model
     }
@@ -164,6 +179,7 @@ impl Model {
         self.adapt_groups();
         self.rename();
         self.listed.clone_from(&self.snapshot);
+        self.find_unreplicated();
         self.adapt_machines();
         self.adapt_nodes();
         self.adapt_networks();
@@ -175,6 +191,8 @@ impl Model {
         self.omit_unusable_addresses();
         self.omit_loose_addresses();
         self.check_probe_ports();
+        self.keep_at_sites();
+        self.bar_closed_addresses();
         self.check_mixed_networks();
         self.adapt_properties();
         for (Unknown { fact, .. }, about) in &self.unknowns.found {
@@ -232,6 +250,18 @@ impl Model {
         resources.for_each(|(at, it)| all.entry(it.group.clone()).or_default().push(at));
         all
     }
+}
+
+/// Returns the listed release, or else the usual one.
+fn release(snapshot: &Snapshot, notes: &mut Notes) -> Generation {
+    snapshot.generation.parse().unwrap_or_else(|_| {
+        let usual = Generation::default();
+        notes.assume(
+            &format!("the release is {usual}; `--release` names another"),
+            "",
+        );
+        usual
+    })
 }
 
 /// Returns the type of a resource; [`ResourceKind::Registered`] if labs have no such built-in type.

@@ -16,7 +16,7 @@ fn network(address: &ResourceInfo) -> Option<String> {
 }
 
 impl Model {
-    /// Adds notes on the addresses in Azure that can move within a subnet and have no probe port.
+    /// Finds the addresses in Azure that can move within a subnet and have no probe port.
     /// A role with a distributed name needs none, and neither does a subnet with one owner.
     pub(super) fn check_probe_ports(&mut self) {
         let all = self.resources_by_group();
@@ -30,13 +30,16 @@ impl Model {
                 && !all[it.group.as_str()].iter().any(is_distributed)
         };
         let needy = self.addresses_of_roles().filter(needs_port);
-        for (role, port) in Vec::from_iter(needy.map(|it| (it.group.clone(), port(it)))) {
-            match port {
-                Some(0) => self.notes.doubt(
-                    "clients do not reach these roles: in one subnet of Azure, an address needs a \
-                     load balancer and a ProbePort, or else a distributed name",
-                    &role,
-                ),
+        for address in Vec::from_iter(needy.cloned()) {
+            let role = address.group.clone();
+            match port(&address) {
+                Some(0) => {
+                    let text = "clients do not reach these roles: in one subnet of Azure, an \
+                                address needs a load balancer and a ProbePort, or else a \
+                                distributed name";
+                    self.notes.add_for_file(NoteKind::Inconclusive, text, &role);
+                    self.unprobed.push(address);
+                }
                 Some(_) => {}
                 None => self.notes.assume(
                     "each address has a ProbePort of its own (Get-ClusterParameter)",

@@ -137,7 +137,6 @@ impl Sieve<'_> {
         properties: &mut Properties,
         find: impl Fn(&str) -> Option<&'static Property>,
     ) {
-        let without_effect = format!("properties of {noun} that have no effect here");
         for (name, value) in std::mem::take(properties) {
             match find(&name).map(|it| (it.name, fitted(it, &value))) {
                 Some((name, Some(value))) => drop(properties.insert(name.to_owned(), value)),
@@ -154,7 +153,7 @@ impl Sieve<'_> {
                     ),
                     owner,
                 ),
-                None => self.notes.omit(&without_effect, &name),
+                None => self.notes.add_without_effect(noun, &name),
             }
         }
     }
@@ -197,9 +196,7 @@ impl Model {
             if network.properties.remove("AutoMetric") != Some(Value::Number(0))
                 && network.properties.remove("Metric").is_some()
             {
-                sieve
-                    .notes
-                    .omit("properties of networks that have no effect here", "Metric");
+                sieve.notes.add_without_effect("networks", "Metric");
             }
             sieve.common(
                 (&NETWORK, "networks"),

@@ -1,132 +1,51 @@
-//! Turns the two groups of each Storage Replica partnership into one set of replicated disks.
+//! Gives the disks of a stretch cluster their arrays: one for each partnership of Storage Replica,
+//! and one for the other disks of each site.
 //!
-//! The disks of the source's group, with their log, move to an array of their own. The
-//! destination's group is removed. A partnership that cannot be made out is left as it is, and
-//! prevents a pass.
+//! A pool of a lab spans all nodes, so the pool of a site becomes an array too.
 
-use admin_api::snapshot::ResourceInfo;
-use admin_api::{FaultDomainKind, ResourceState, UNREACHABLE_FROM, Value};
+use std::collections::BTreeSet;
+
+use admin_api::snapshot::{GroupInfo, ResourceInfo};
+use admin_api::{UNREACHABLE_FROM, Value};
+use base::Generation;
 
 use super::Model;
-use crate::notes::NoteKind;
-use crate::replication::ReplicationGroup;
+use crate::stretch::{Partnership, Stretch};
 
-/// The resource type that stands for a replication group in the cluster.
-pub(super) const STORAGE_REPLICA: &str = "Storage Replica";
-
-/// The replication of the disks of an array. Nodes have their real names.
-#[derive(Clone, Debug)]
-pub(crate) struct Partnership {
-    pub source: Vec<String>,
-    pub destination: Vec<String>,
-    pub is_synchronous: bool,
-    pub is_automatic: bool,
-    pub is_behind: bool,
-}
-
-/// A cluster group with a resource of Storage Replica.
-#[derive(Clone, Debug)]
-struct End<'a> {
-    group: String,
-    listed: Option<&'a ReplicationGroup>,
-    /// The names of its disks, and of the shared volumes that it replicates.
-    disks: Vec<String>,
-    /// Whether the group holds more than disks and Storage Replica, or replicates a shared volume.
-    serves: bool,
-    is_online: bool,
-    /// The nodes that reach its disks.
-    nodes: Vec<String>,
-}
-
-impl End<'_> {
-    fn is_behind(&self) -> bool {
-        !self.is_online || self.listed.and_then(|it| it.is_in_sync) == Some(false)
-    }
-
-    fn is_source(&self) -> bool {
-        let listed = self.listed.and_then(|it| it.is_source);
-        self.serves && listed.unwrap_or(true)
-    }
+/// The disks of a role that Storage Replica does not copy.
+#[derive(Clone, Debug, Default)]
+pub struct Unreplicated {
+    /// The disks, as a user can find them.
+    pub disks: BTreeSet<String>,
+    /// The nodes that reach them.
+    pub site: Vec<String>,
 }
 
 impl Model {
     /// Must run before objects are renamed, and before the arrays are located.
-    pub(super) fn adapt_replication(&mut self, listed: &[ReplicationGroup]) {
-        let all = self.snapshot.resources.iter();
-        let all = all.filter(|it| it.resource_type == STORAGE_REPLICA);
-        let ends = Vec::from_iter(all.filter_map(|it| self.end(it, listed)));
-        let (sources, mut destinations): (Vec<_>, Vec<_>) =
-            ends.into_iter().partition(End::is_source);
-        // Without names, any destination will do if all are at one site, and each source has one.
-        let are_alike = sources.len() == destinations.len()
-            && destinations.windows(2).all(|it| it[0].nodes == it[1].nodes);
-        for source in sources {
-            let partner = source.listed.and_then(|it| it.partner.as_ref());
-            let is_apart = |it: &End<'_>| it.nodes.iter().all(|it| !source.nodes.contains(it));
-            let fits = |it: &End<'_>| {
-                let is_named = |name: &String| it.listed.is_some_and(|it| it.name == *name);
-                partner.map_or(are_alike, is_named)
-                    && !it.serves
-                    // The role may have a disk that is not replicated.
-                    && it.disks.len() == source.disks.len()
-                    && (is_apart(it) || it.is_behind() || source.is_behind())
-            };
-            if let Some(at) = destinations.iter().position(fits) {
-                let mut destination = destinations.remove(at);
-                // While its site is down, a node of the source may own the destination's group.
-                if !is_apart(&destination) {
-                    let all = self.snapshot.nodes.iter().map(|it| it.name.clone());
-                    destination.nodes = all.filter(|it| !source.nodes.contains(it)).collect();
-                }
-                self.replicate(&source, &destination);
+    pub(super) fn adapt_replication(&mut self, stretch: &Stretch) {
+        self.remove_unused(&stretch.unused);
+        for (number, listed) in (1..).zip(&stretch.partnerships) {
+            let array = format!("replica-{number}");
+            for disk in &listed.disks {
+                self.replicate(disk, &array, listed);
             }
+            // An asynchronous copy takes over by itself only from version 1709.
+            let may_take_over = listed.is_synchronous || self.generation > Generation::V2016;
+            let partnership = Partnership {
+                is_automatic: listed.is_automatic && may_take_over,
+                ..listed.clone()
+            };
+            self.replicated.insert(array, partnership);
         }
-    }
-
-    fn end<'a>(&self, resource: &ResourceInfo, all: &'a [ReplicationGroup]) -> Option<End<'a>> {
-        let name = resource.private.get("ReplicationGroupName");
-        let name = name.map_or(resource.name.clone(), Value::to_string);
-        let listed = all.iter().find(|it| it.name.eq_ignore_ascii_case(&name));
-        let is_replicated_volume = |it: &&ResourceInfo| {
-            let path = it.private.get("Path").map(Value::to_string);
-            let mut volumes = listed.into_iter().flat_map(|it| &it.volumes);
-            let is_at =
-                |at: &str| volumes.any(|it| it.trim_end_matches('\\').eq_ignore_ascii_case(at));
-            it.shared_volume && path.as_deref().is_some_and(is_at)
-        };
-        let (resources, group) = (self.snapshot.resources.iter(), &resource.group);
-        let own = resources.clone().filter(|it| it.group == *group);
-        let volumes = resources.filter(|it| it.group != *group);
-        let volumes = Vec::from_iter(volumes.filter(is_replicated_volume));
-        let serves = !volumes.is_empty() || !own.clone().all(is_of_replication);
-        let disks = Vec::from_iter(own.filter(|it| it.disk.is_some()).chain(volumes));
-        let owner = self.snapshot.group(group)?.owner.as_ref()?;
-        Some(End {
-            group: group.clone(),
-            listed,
-            serves,
-            is_online: resource.state == ResourceState::Online,
-            nodes: self.nodes_with(&disks, owner)?,
-            disks: disks.iter().map(|it| it.name.clone()).collect(),
-        })
-    }
-
-    /// Returns the nodes that reach some disks: those of the owner's site, else their possible
-    /// owners, else those of the owner's subnets. `None` if each of these gives all nodes.
-    fn nodes_with(&self, disks: &[&ResourceInfo], owner: &String) -> Option<Vec<String>> {
-        let may_own = |node: &String| disks.iter().all(|it| it.allows(node));
-        let site = |node: &String| self.snapshot.domain_of(node, FaultDomainKind::Site);
-        let is_at_site = |node: &String| site(node) == site(owner);
-        let is_neighbour = |node: &String| {
-            let mut networks = self.snapshot.networks.iter();
-            networks.all(|it| self.is_attached(node, &it.name) == self.is_attached(owner, &it.name))
-        };
-        let tests: [&dyn Fn(&String) -> bool; 3] = [&is_at_site, &may_own, &is_neighbour];
-        let all = self.snapshot.nodes.iter().map(|it| &it.name);
-        let mut sets = tests
-            .into_iter()
-            .map(|test| Vec::from_iter(all.clone().filter(|it| test(it)).cloned()));
-        sets.find(|it| it.contains(owner) && it.len() < self.snapshot.nodes.len())
+        let sites = BTreeSet::from_iter(stretch.unreplicated.values());
+        for (number, site) in (1..).zip(sites) {
+            let array = format!("site-{number}");
+            for (disk, _) in stretch.unreplicated.iter().filter(|it| it.1 == site) {
+                self.place_at_site(disk, &array, site);
+            }
+            self.site_arrays.insert(array, site.clone());
+        }
     }
 
     /// Returns the partnership that replicates a disk, which is given as `array/lun`.
@@ -134,82 +53,142 @@ impl Model {
         self.replicated.get(disk.split_once('/')?.0)
     }
 
-    fn replicate(&mut self, source: &End<'_>, destination: &End<'_>) {
-        let settings = self.settings_of(source, destination);
-        let array = format!("replica-{}", self.replicated.len() + 1);
+    /// Returns whether an array stands for storage that fails only together with its site.
+    #[must_use]
+    pub fn is_of_site(&self, array: &str) -> bool {
+        self.replicated.contains_key(array) || self.site_arrays.contains_key(array)
+    }
+
+    /// Returns whether a disk, which is given as `array/lun`, is on such an array.
+    pub(super) fn is_at_site(&self, disk: &str) -> bool {
+        disk.split_once('/').is_some_and(|it| self.is_of_site(it.0))
+    }
+
+    /// Ranks a disk by how well it survives the loss of its site, the worst first.
+    pub(super) fn safety_of(&self, disk: &ResourceInfo) -> Option<(bool, bool, bool)> {
+        let copy = self.partnership(disk.disk.as_ref()?)?;
+        Some((!copy.is_behind, copy.is_automatic, copy.is_synchronous))
+    }
+
+    /// Returns the nodes that reach the array with a site's disks that have no copy.
+    #[must_use]
+    pub fn site_of(&self, array: &str) -> Option<Vec<String>> {
+        let site = self.site_arrays.get(array)?;
+        let is_near = |node: &&String| site.iter().any(|it| it == self.real_name(node));
+        let nodes = self.snapshot.nodes.iter().map(|it| &it.name);
+        Some(nodes.filter(is_near).cloned().collect())
+    }
+
+    /// Finds the roles with such disks. Must run after objects are renamed.
+    pub(super) fn find_unreplicated(&mut self) {
+        for disk in &self.snapshot.resources {
+            let array = disk.disk.as_ref().and_then(|it| it.split_once('/'));
+            if let Some(site) = array.and_then(|it| self.site_of(it.0)) {
+                let label = self.label_of(disk);
+                let role = self.unreplicated.entry(disk.group.clone()).or_default();
+                role.disks.insert(label);
+                role.site = site;
+            }
+        }
+    }
+
+    /// Takes the nodes of the other sites out of the possible owners of those roles' disks, which
+    /// cannot come online there.
+    pub(super) fn keep_at_sites(&mut self) {
+        let disks = self.snapshot.resources.iter_mut();
+        for disk in disks.filter(|it| it.disk.is_some()) {
+            if let Some(role) = self.unreplicated.get(&disk.group) {
+                disk.possible_owners.retain(|it| role.site.contains(it));
+            }
+        }
+    }
+
+    /// Names a disk without a copy. If its role has replicated disks too, it may be any of them.
+    fn label_of(&self, disk: &ResourceInfo) -> String {
+        let own = self.snapshot.resources.iter();
+        let mut own = own.filter(|it| it.group == disk.group);
+        match own.any(|it| {
+            it.disk
+                .as_ref()
+                .is_some_and(|it| self.partnership(it).is_some())
+        }) {
+            true => format!("a disk of {}", self.real_name(&disk.group)),
+            false => self.real_resource(disk).to_owned(),
+        }
+    }
+
+    fn remove_unused(&mut self, unused: &BTreeSet<String>) {
         let resources = &mut self.snapshot.resources;
-        // A shared volume has a group of its own in a lab, so the one with its log is not needed.
-        let mut own = resources.iter().filter(|it| it.group == source.group);
-        let of_log = own.all(is_of_replication).then_some(&source.group);
-        let is_unused = |group: &String| *group == destination.group || Some(group) == of_log;
-        self.snapshot.groups.retain(|it| !is_unused(&it.name));
-        let removed = resources.extract_if(.., |it| {
-            is_unused(&it.group)
-                || (it.group == source.group && it.resource_type == STORAGE_REPLICA)
+        let removed = resources.extract_if(.., |it| unused.contains(&it.name));
+        let groups = BTreeSet::from_iter(removed.map(|it| it.group));
+        for resource in resources.iter_mut() {
+            let depends = &mut resource.depends;
+            depends.retain(|any| !any.iter().any(|it| unused.contains(it)));
+        }
+        self.snapshot.groups.retain(|group| {
+            let is_affected = groups.contains(&group.name) || unused.contains(&group.name);
+            group.core || !is_affected || resources.iter().any(|it| it.group == group.name)
         });
-        let removed = Vec::from_iter(removed);
-        let is_removed = |name: &String| removed.iter().any(|it| it.name == *name);
-        let of_destination = removed.iter().filter(|it| it.group == destination.group);
-        let may_own = |node: &&String| of_destination.clone().all(|it| it.allows(node));
-        let takers = Vec::from_iter(destination.nodes.iter().filter(may_own).cloned());
-        for resource in resources {
-            resource.depends.retain(|any| !any.iter().any(is_removed));
-            if source.disks.contains(&resource.name) {
-                move_disk(resource, &array, &destination.nodes, &takers);
-            }
-        }
-        self.replicated.insert(array, settings);
-        let text = "the arrays of Storage Replica fail only together with their sites";
-        self.notes.omit(text, "");
     }
 
-    fn settings_of(&mut self, source: &End<'_>, destination: &End<'_>) -> Partnership {
-        let listed = [source, destination].map(|it| it.listed);
-        let all = |value: fn(&ReplicationGroup) -> Option<bool>| {
-            listed.into_iter().flatten().filter_map(value).min()
+    fn replicate(&mut self, name: &str, array: &str, partnership: &Partnership) {
+        let Some(at) = self.move_disk(name, array) else {
+            return;
         };
-        let (is_synchronous, is_in_sync) = (all(|it| it.is_synchronous), all(|it| it.is_in_sync));
-        let is_behind = source.is_behind() || destination.is_behind();
-        for disk in &source.disks {
-            if is_behind {
-                let text = "a copy of Storage Replica that is not in sync stays behind";
-                self.notes.assume(text, disk);
-            } else if is_synchronous.and(is_in_sync).is_none() {
-                let text = "Storage Replica is assumed to be synchronous and in sync (Get-SRGroup)";
-                self.notes.add_caveat(NoteKind::Assumed, text, disk);
-            }
+        let owners = &mut self.snapshot.resources[at].possible_owners;
+        if !owners.is_empty() {
+            owners.retain(|it| !partnership.destination.contains(it));
+            owners.extend_from_slice(&partnership.takers);
         }
-        let is_synchronous = is_synchronous.unwrap_or(true);
-        Partnership {
-            source: source.nodes.clone(),
-            destination: destination.nodes.clone(),
-            is_synchronous,
-            is_automatic: all(|it| it.is_automatic).unwrap_or(is_synchronous),
-            is_behind,
-        }
+        self.separate_volume(at);
     }
-}
 
-/// Returns whether a resource is one that the group of a destination has too.
-fn is_of_replication(resource: &ResourceInfo) -> bool {
-    resource.disk.is_some() || resource.resource_type == STORAGE_REPLICA
-}
+    /// Moves a shared volume out of the group that it shares with other resources, because it has
+    /// a group of its own in a lab.
+    fn separate_volume(&mut self, at: usize) {
+        let resources = &self.snapshot.resources;
+        let volume = &resources[at];
+        let own = resources.iter().filter(|it| it.group == volume.group);
+        let is_shared = volume.shared_volume && own.count() > 1;
+        let Some(group) = self.snapshot.group(&volume.group).filter(|_| is_shared) else {
+            return;
+        };
+        let name = format!("{} (volume)", volume.name);
+        self.snapshot.groups.push(GroupInfo {
+            name: name.clone(),
+            ..group.clone()
+        });
+        self.snapshot.resources[at].group = name;
+    }
 
-/// Moves a disk to a replicated array. Of the `destination`'s nodes, the `takers` may own it.
-fn move_disk(disk: &mut ResourceInfo, array: &str, destination: &[String], takers: &[String]) {
-    if let Some((_, lun)) = disk.disk.as_ref().and_then(|it| it.split_once('/')) {
-        disk.disk = Some(format!("{array}/{lun}"));
-    }
-    if !disk.possible_owners.is_empty() {
-        disk.possible_owners.retain(|it| !destination.contains(it));
-        disk.possible_owners.extend_from_slice(takers);
-    }
-    // The destination's nodes never have a path to the source's copy.
-    if let Some(Value::Texts(nodes)) = disk.private.get_mut(UNREACHABLE_FROM) {
-        nodes.retain(|it| !destination.contains(it));
-        if nodes.is_empty() {
-            disk.private.remove(UNREACHABLE_FROM);
-            disk.private.remove("StateInfo");
+    fn place_at_site(&mut self, name: &str, array: &str, site: &[String]) {
+        let mut resources = self.snapshot.resources.iter_mut();
+        // Nodes arbitrate for a witness whoever may own it, so only a missing path keeps them off.
+        if let Some(witness) = resources.find(|it| it.name == name && it.core) {
+            let nodes = self.snapshot.nodes.iter().map(|it| it.name.clone());
+            let others = Value::Texts(nodes.filter(|it| !site.contains(it)).collect());
+            witness.private.insert(UNREACHABLE_FROM.to_owned(), others);
+        } else {
+            self.move_disk(name, array);
         }
+    }
+
+    /// Moves a disk to an array; returns its position among the resources.
+    fn move_disk(&mut self, name: &str, array: &str) -> Option<usize> {
+        let resources = &mut self.snapshot.resources;
+        let at = resources.iter().position(|it| it.name == name)?;
+        let disk = resources[at].disk.as_mut()?;
+        let moved = format!("{array}/{}", disk.split_once('/')?.1);
+        let pools = self.snapshot.pools.iter_mut();
+        let mut pooled = pools.flat_map(|it| &mut it.virtual_disks);
+        if let Some(pooled) = pooled.find(|it| it.disk == *disk) {
+            pooled.disk.clone_from(&moved);
+            self.has_site_pools = true;
+            let text = "the pool of a site is played as an array, which keeps its data while one \
+                        of the site's nodes runs";
+            self.notes.omit(text, "");
+        }
+        *disk = moved;
+        Some(at)
     }
 }

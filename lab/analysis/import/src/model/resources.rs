@@ -8,11 +8,12 @@ use admin_api::{ResourceState, Value};
 use base::Generation;
 use base::restype::{ResourceKind, Runner};
 
+use super::closed::is_listed_on;
 use super::names::{Names, object, plain, short};
-use super::replication::STORAGE_REPLICA;
 use super::topology::role;
 use super::{Model, Subnet, is_address, kind_of};
 use crate::notes::NoteKind;
+use crate::stretch::{STORAGE_REPLICA, UNPAIRED};
 
 impl Model {
     pub(super) fn adapt_resources(&mut self) {
@@ -151,10 +152,7 @@ impl Model {
             return;
         }
         match resource.resource_type.as_str() {
-            STORAGE_REPLICA => self.notes.doubt(
-                "it is not known which disks Storage Replica copies, or where (Get-SRGroup)",
-                &resource.group,
-            ),
+            STORAGE_REPLICA => self.notes.doubt(UNPAIRED, &resource.group),
             name => self.notes.omit(
                 "types whose resources only start, stop and fail over here",
                 name,
@@ -255,7 +253,7 @@ impl Model {
             .get("Address")
             .map(Value::to_string)
             .unwrap_or_default();
-        let Some(network) = self.network_of(resource, &listed, owner) else {
+        let Some(network) = self.network_of(resource, owner) else {
             return Vec::new();
         };
         let (name, subnet) = (network.name.clone(), Subnet::of(network));
@@ -271,25 +269,15 @@ impl Model {
     /// Returns the network of an address resource, by its address or its Network property. Without
     /// either, an online address is assumed to be on a network of its owner node, and an offline
     /// address on a network that this node lacks.
-    fn network_of(
-        &self,
-        resource: &ResourceInfo,
-        address: &str,
-        owner: Option<&String>,
-    ) -> Option<&NetworkInfo> {
+    fn network_of(&self, resource: &ResourceInfo, owner: Option<&String>) -> Option<&NetworkInfo> {
         let mut networks = self.snapshot.networks.iter().filter(|it| role(it) == 3);
-        let named = resource.private.get("Network").map(Value::to_string);
-        let is_listed = |it: &&NetworkInfo| {
-            Subnet::of(it).and_then(|it| it.host(address)).is_some()
-                || Some(&it.name) == named.as_ref()
-        };
         let is_online = resource.state == ResourceState::Online;
         let fits = |it: &&NetworkInfo| {
             owner.is_none_or(|owner| self.is_attached(owner, &it.name) == is_online)
         };
         networks
             .clone()
-            .find(is_listed)
+            .find(|it| is_listed_on(resource, it))
             .or_else(|| networks.clone().find(fits))
             .or_else(|| networks.next())
     }

@@ -62,6 +62,7 @@ impl Model {
     /// disks.
     pub(super) fn adapt_pools(&mut self) {
         let is_whole = self.members().count() == self.snapshot.nodes.len();
+        self.remove_site_pools();
         let snapshot = &mut self.snapshot;
         for pool in snapshot
             .resources
@@ -123,6 +124,27 @@ impl Model {
         }
     }
 
+    /// Takes the virtual disks of a stretch cluster out of the pool, with a note for each that an
+    /// array cannot stand for.
+    fn remove_site_pools(&mut self) {
+        let mut pools = std::mem::take(&mut self.snapshot.pools);
+        for pool in &mut pools {
+            let disks = &mut pool.virtual_disks;
+            for disk in Vec::from_iter(disks.extract_if(.., |it| self.is_at_site(&it.disk))) {
+                let name = disk.disk.split_once('/').map_or("", |it| it.1);
+                if disk.copies == 1 {
+                    self.notes
+                        .doubt("the virtual disk has no second copy", name);
+                }
+                if disk.state == VirtualDiskState::Degraded {
+                    let text = "the pool of a site is not whole, and a lab cannot play that";
+                    self.notes.doubt(text, name);
+                }
+            }
+        }
+        self.snapshot.pools = pools;
+    }
+
     /// Moves the volumes that some members do not reach to arrays of their own, because a node of a
     /// lab loses its path to a whole array.
     pub(super) fn adapt_paths(&mut self) {
@@ -138,7 +160,7 @@ impl Model {
             let nodes: Vec<String> = nodes.map(|it| it.0.clone()).collect();
             match volume.disk.as_ref().and_then(|it| it.split_once('/')) {
                 _ if nodes.is_empty() => {}
-                Some((ARRAY, lun)) => {
+                Some((array, lun)) if array == ARRAY || self.site_arrays.contains_key(array) => {
                     let name = format!("{ARRAY}-{}", self.lost_paths.len() + 2);
                     let array = self.lost_paths.entry(nodes).or_insert(name);
                     volume.disk = Some(format!("{array}/{lun}"));
@@ -162,7 +184,7 @@ impl Model {
             for (name, _) in self.timers.keys.drain(..) {
                 self.notes.omit("no I/O is held in this release", name);
             }
-        } else if self.timers.nodes == 0 && disks.count() > pooled.count() {
+        } else if self.timers.nodes == 0 && !self.has_site_pools && disks.count() > pooled.count() {
             let HoldTimer { name, time } = HoldTimer::MPIO;
             self.timers.keys.push((name, time.as_secs()));
             let text = format!("the nodes use MPIO with the default {name} (Get-MPIOSetting)");

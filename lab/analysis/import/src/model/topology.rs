@@ -123,6 +123,7 @@ impl Model {
         self.adapt_subnets();
         self.add_interfaces();
         self.adapt_network_states();
+        self.open_networks();
         self.add_router();
     }
 

@@ -89,6 +89,7 @@ fn sections<'a>(document: &'a RawValue, first: &Place) -> Result<(u32, Vec<Secti
         Some("3") => 3,
         Some("4") => 4,
         Some("5") => 5,
+        Some("6") => 6,
         Some(other) => {
             let message = format!("this is version {other} of the collector's document");
             return Err(first.problem(message, "use the looksalive that printed that collector"));

@@ -6,10 +6,13 @@ use admin_api::Value;
 use super::Builder;
 use crate::inventory::only;
 use crate::kind::Kind;
+use crate::notes::NoteKind;
 use crate::record::{Problem, Record};
 
 /// The prefix of the name of an anti-affinity class that stands for a rule.
 pub const RULE: &str = "rule ";
+
+const LACKING: &str = "affinity rules can keep a role offline, and labs lack these";
 
 pub(crate) const CLASSES: &str = "AntiAffinityClassNames";
 pub(crate) const ENFORCED: &str = "ClusterEnforcedAntiaffinity";
@@ -31,6 +34,8 @@ pub(crate) struct AffinityRule {
     pub(crate) demand: Option<Demand>,
     /// The real names of its groups.
     pub(crate) groups: Vec<String>,
+    /// Whether it keeps its groups apart at any price, and the lab does not.
+    pub(crate) is_lacking: bool,
 }
 
 fn is(rule: &Record, property: &str, values: [&str; 2]) -> bool {
@@ -70,14 +75,29 @@ impl Builder<'_> {
             let (demand, groups) = (demand(rule), rule.list("Groups").unwrap_or_default());
             let joins = matches!(demand, Some(Demand::SameSite | Demand::SameNode));
             let parts = demand == Some(Demand::DifferentNode);
+            let is_known = demand.is_some()
+                && rule.has("Groups")
+                && rule.list("Groups").is_ok()
+                && groups.iter().all(|it| self.groups.find(it).len() == 1);
+            let mut is_lacking = false;
             match () {
                 () if joins || is(rule, "SoftAntiAffinity", ["1", "True"]) => {
                     self.notes
                         .omit("affinity rules that only choose among nodes", rule.name());
                 }
                 () if parts && can_enforce && groups.len() > 1 => self.keep_apart(rule, &groups)?,
+                () if is_known && groups.len() < 2 => {
+                    self.notes
+                        .omit("affinity rules with fewer than two roles", rule.name());
+                }
+                // The audit finds the failures in which such a rule matters.
+                () if is_known => {
+                    is_lacking = true;
+                    self.notes
+                        .add_for_file(NoteKind::Inconclusive, LACKING, rule.name());
+                }
                 () => self.notes.doubt(
-                    "affinity rules can keep a role offline, and labs lack these",
+                    "the type or the roles of these affinity rules are not known",
                     rule.name(),
                 ),
             }
@@ -85,6 +105,7 @@ impl Builder<'_> {
             rules.push(AffinityRule {
                 name: rule.name().to_owned(),
                 demand,
+                is_lacking,
                 groups: Vec::from_iter(found.map(|at| self.snapshot.groups[at].name.clone())),
             });
         }

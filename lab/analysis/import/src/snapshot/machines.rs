@@ -1,13 +1,14 @@
 //! Imports Hyper-V's listings: the memory of hosts and virtual machines, and the machines' files.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use admin_api::{Properties, Value};
 
 use super::Builder;
 use crate::kind::Kind;
 use crate::model::kind_of;
-use crate::record::Record;
+use crate::notes::NoteKind;
+use crate::record::{Record, may_be_same};
 
 // Private properties that the import adds to the snapshot. Memory is in bytes.
 /// A node's total memory.
@@ -23,6 +24,17 @@ pub(crate) const FILES: &str = "Files";
 
 /// The virtual switches of a node, or those that a virtual machine is connected to.
 pub(crate) const SWITCHES: &str = "Switches";
+/// The virtual switches of a node that are internal or private, and so lead to no client.
+pub(crate) const INNER_SWITCHES: &str = "InnerSwitches";
+
+/// A virtual machine that runs on a node and is no role, so that nothing restarts it elsewhere.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct LooseGuest {
+    /// Its name in Hyper-V.
+    pub name: String,
+    /// Its node, if that is listed.
+    pub host: Option<String>,
+}
 
 /// Columns, each with the property that it sets and its unit in bytes.
 type Columns = [(&'static str, &'static str, u64)];
@@ -41,9 +53,9 @@ const OF_MACHINES: &Columns = &[
 ];
 
 impl Builder<'_> {
-    /// Adds the sizes and files of hosts and virtual machines. Rows of other computers and of
-    /// machines that are not clustered are skipped.
-    pub(super) fn add_machines(&mut self) {
+    /// Adds the sizes and files of hosts and virtual machines. Rows of other computers are
+    /// skipped. Returns the guests that are no roles.
+    pub(super) fn add_machines(&mut self) -> Vec<LooseGuest> {
         for record in self.inventory.all(Kind::Host) {
             let name = record.any(&["CSName", "ComputerName", "PSComputerName", "Name"]);
             let name = name.and_then(|it| Some(self.snapshot.own_server(it)?.0.to_owned()));
@@ -58,25 +70,59 @@ impl Builder<'_> {
             }
         }
         let machines = self.machines_by_name();
+        let (mut described, mut others) = (BTreeSet::new(), Vec::new());
         for record in self.inventory.all(Kind::Machine) {
-            let is_alone = record
-                .get("IsClustered")
-                .is_some_and(|it| it.eq_ignore_ascii_case("false"));
             let mut names = ["VMId", "VMName", "Name"]
                 .iter()
                 .filter_map(|it| record.get(it));
             let found = names.find_map(|it| machines.get(&it.to_lowercase()));
-            if let Some(at) = found.copied().flatten().filter(|_| !is_alone) {
+            let found = found.filter(|_| is_clustered(record) != Some(false));
+            if let Some(at) = found.copied().flatten() {
                 let private = &mut self.snapshot.resources[at].private;
                 add_sizes(record, OF_MACHINES, private);
                 add_files(record, private);
                 add_switches(record, private);
+                described.extend(record.has("State").then_some(at));
             } else {
-                let name = record.any(&["VMName", "Name"]).unwrap_or_default();
-                self.notes
-                    .omit("virtual machines that are no roles of the cluster", name);
+                others.push(record);
             }
         }
+        let roles = self.snapshot.resources.iter();
+        let roles = roles.filter(|it| kind_of(it).is_machine()).count();
+        let are_roles_found = described.len() == roles;
+        let loose = others
+            .into_iter()
+            .filter_map(|it| self.loose_guest(it, are_roles_found));
+        Vec::from_iter(loose.collect::<BTreeSet<_>>())
+    }
+
+    /// Returns the guest of a row that fits no role, if it runs on a node and is known to be no
+    /// role; adds a note for any other. Without IsClustered it may be a role of another name,
+    /// unless all roles have been found.
+    fn loose_guest(&mut self, record: &Record, are_roles_found: bool) -> Option<LooseGuest> {
+        let name = record.any(&["VMName", "Name"]).unwrap_or_default();
+        let listed = record.any(&["ComputerName", "PSComputerName"]);
+        let host = listed.and_then(|it| self.snapshot.own_server(it)?.1);
+        let is_here = host.is_some() || listed.is_none_or(|it| ["localhost", "."].contains(&it));
+        // The collector lists no states, and of the guests that are no roles only those that run.
+        let runs = match record.get("State") {
+            Some(state) => may_be_same(state, "Running") || state == "2",
+            None => is_clustered(record).is_some(),
+        };
+        match is_clustered(record).or(are_roles_found.then_some(false)) {
+            Some(false) if runs && is_here => {
+                let (name, host) = (name.to_owned(), host.map(str::to_owned));
+                return Some(LooseGuest { name, host });
+            }
+            None if runs && is_here => {
+                let text = "not judged: virtual machines that may be no roles (IsClustered)";
+                self.notes.add_caveat(NoteKind::NotModelled, text, name);
+            }
+            _ => self
+                .notes
+                .omit("virtual machines that are no roles of the cluster", name),
+        }
+        None
     }
 
     /// Returns the position of each virtual machine among the resources, by name, role and id;
@@ -93,6 +139,11 @@ impl Builder<'_> {
         }
         found
     }
+}
+
+fn is_clustered(record: &Record) -> Option<bool> {
+    let listed = record.get("IsClustered")?;
+    Some(!listed.eq_ignore_ascii_case("false"))
 }
 
 fn add_sizes(record: &Record, columns: &Columns, into: &mut Properties) {
@@ -115,6 +166,11 @@ fn add_sizes(record: &Record, columns: &Columns, into: &mut Properties) {
 
 fn add_switches(record: &Record, into: &mut Properties) {
     if let Some(names) = record.list(SWITCHES).ok().filter(|_| record.has(SWITCHES)) {
+        let types = record.list("SwitchType").into_iter().flatten();
+        let is_inner = |it: &String| ["Internal", "Private"].contains(&it.as_str());
+        let inner = names.iter().zip(types).filter(|it| is_inner(&it.1));
+        let inner = Vec::from_iter(inner.map(|it| it.0.clone()));
+        into.extend((!inner.is_empty()).then(|| (INNER_SWITCHES.to_owned(), Value::Texts(inner))));
         into.insert(SWITCHES.to_owned(), Value::Texts(names));
     }
 }

@@ -15,12 +15,14 @@ use admin_api::{AccessPoint, Properties, Snapshot, Value};
 use base::Generation;
 
 pub use affinity::RULE;
-pub(crate) use resources::OTHER_TYPES;
+pub(crate) use resources::{OTHER_TYPES, is_id};
 
 use crate::inventory::{Index, Inventory, only};
 use crate::kind::Kind;
 use crate::notes::Notes;
 use crate::record::{Place, Problem, Record};
+use affinity::AffinityRule;
+use machines::LooseGuest;
 
 /// Builds a snapshot step by step.
 struct Builder<'a> {
@@ -32,11 +34,12 @@ struct Builder<'a> {
     resources: Index,
 }
 
-/// Returns the cluster, and its affinity rules, which a snapshot cannot hold.
+/// Returns the cluster, and what a snapshot cannot hold: its affinity rules, and the guests that
+/// are no roles.
 pub(crate) fn build(
     inventory: &Inventory,
     notes: &mut Notes,
-) -> Result<(Snapshot, Vec<affinity::AffinityRule>), Problem> {
+) -> Result<(Snapshot, Vec<AffinityRule>, Vec<LooseGuest>), Problem> {
     let mut builder = Builder {
         inventory,
         notes,
@@ -54,12 +57,12 @@ pub(crate) fn build(
     builder.find_core_group()?;
     builder.add_storage();
     builder.add_replicas()?;
-    builder.add_machines();
+    let guests = builder.add_machines();
     let rules = builder.add_affinity_rules()?;
     builder.snapshot.generation = release(&builder.snapshot)
         .map(|it| it.to_string())
         .unwrap_or_default();
-    Ok((builder.snapshot, rules))
+    Ok((builder.snapshot, rules, guests))
 }
 
 impl Builder<'_> {

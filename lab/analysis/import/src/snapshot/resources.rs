@@ -240,7 +240,7 @@ fn type_of(record: &Record) -> Result<String, Problem> {
 
 /// Returns whether a name is a GUID, possibly truncated. Only groups that Windows creates have such
 /// names.
-fn is_id(name: &str) -> bool {
+pub(crate) fn is_id(name: &str) -> bool {
     let name = cut(name).unwrap_or(name);
     name.find('-') == Some(8) && name.chars().all(|c| c == '-' || c.is_ascii_hexdigit())
 }

@@ -68,7 +68,7 @@ impl Model {
             keys.put("owners.last", text(owner));
         }
         keys.put("owners.preferred", list(&group.preferred_owners));
-        let possible = resources.first().map(|it| &it.possible_owners);
+        let possible = widest_owners(resources);
         keys.put(
             "owners.possible",
             list(
@@ -114,6 +114,13 @@ fn failback(properties: &mut Properties) -> Yaml {
         ("from", raw(from)),
         ("to", raw(to)),
     ])
+}
+
+/// Returns the possible owners of a role in its lab file. Steps remove some from single resources.
+pub(super) fn widest_owners<'a>(resources: &[&'a ResourceInfo]) -> Option<&'a Vec<String>> {
+    let owners = resources.iter().map(|it| &it.possible_owners);
+    // An empty list stands for all nodes.
+    owners.max_by_key(|it| (it.is_empty(), it.len()))
 }
 
 pub(super) fn path_of(resource: &ResourceInfo) -> String {

@@ -9,7 +9,7 @@ use base::{Feature, Generation};
 use lab_file::write::{Yaml, list, map, raw, text};
 
 use super::WITNESS;
-use super::roles::path_of;
+use super::roles::{path_of, widest_owners};
 use crate::model::{Model, kind_of};
 use crate::notes::NoteKind;
 
@@ -99,7 +99,7 @@ impl Model {
         self.doubts().chain([checked]).collect()
     }
 
-    pub(super) fn running(&self) -> impl Iterator<Item = &GroupInfo> {
+    pub(crate) fn running(&self) -> impl Iterator<Item = &GroupInfo> {
         self.snapshot
             .groups
             .iter()
@@ -138,7 +138,7 @@ impl Model {
                 .filter(|it| self.is_kept_offline(it, group.owner.as_deref()));
             steps.extend(offline.map(|it| act("offline", [("resource", &path_of(it))])));
         }
-        steps.extend(self.core_owners());
+        steps.extend(self.barred_owners());
         steps
     }
 
@@ -177,28 +177,25 @@ impl Model {
         volumes.any(|it| has_sites || it.group == group.name)
     }
 
-    fn core_owners(&self) -> Vec<Yaml> {
-        let core = self
-            .snapshot
-            .resources
-            .iter()
-            .filter(|it| it.core && !it.possible_owners.is_empty());
-        let barred = core.flat_map(|it| {
-            self.snapshot
-                .nodes
-                .iter()
-                .filter(|node| !it.possible_owners.contains(&node.name))
-                .map(move |node| (it, node))
-        });
-        let step = |(resource, node): (_, &NodeInfo)| {
-            let mut step = act(
-                "own",
-                [("resource", &path_of(resource)), ("node", &node.name)],
-            );
-            step.put("remove", raw(true));
-            step
-        };
-        barred.map(step).collect()
+    /// Returns the steps that remove the possible owners which the lab file gives a resource: the
+    /// core group has all nodes there, and the resources of a role have the same.
+    fn barred_owners(&self) -> Vec<Yaml> {
+        let all = Vec::from_iter(self.snapshot.nodes.iter().map(|it| it.name.clone()));
+        let mut steps = Vec::new();
+        for own in self.resources_by_group().values() {
+            let widest = widest_owners(own);
+            for resource in own {
+                let given = widest
+                    .filter(|it| !resource.core && !it.is_empty())
+                    .unwrap_or(&all);
+                for node in given.iter().filter(|it| !resource.allows(it)) {
+                    let mut step = act("own", [("resource", &path_of(resource)), ("node", node)]);
+                    step.put("remove", raw(true));
+                    steps.push(step);
+                }
+            }
+        }
+        steps
     }
 
     /// Returns the steps that pause and stop nodes. They stop one by one, so that dynamic quorum

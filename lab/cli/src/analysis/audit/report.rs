@@ -34,6 +34,7 @@ pub(super) fn write(
     let json = serde_json::to_string_pretty(report)? + "\n";
     let labs = (1..)
         .zip(&report.findings)
+        .filter(|(_, it)| !it.lab.is_empty())
         .map(|(number, it)| (lab_name(number), &it.lab));
     Folder(folder).write([(JSON_FILE.to_owned(), &json)].into_iter().chain(labs))
 }

@@ -1,0 +1,328 @@
+//! Works out which site reaches each disk of a stretch cluster, and which disks Storage Replica
+//! copies to the other site. The module `model::replication` builds the lab's arrays from that.
+//!
+//! No node has a path to the other site's storage, so a disk outside every partnership belongs to
+//! one site. An end that cannot be paired is left as it is, and prevents a pass.
+
+mod ends;
+mod groups;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use admin_api::snapshot::ResourceInfo;
+use admin_api::{FaultDomainKind, ResourceState, Snapshot, UNREACHABLE_FROM, Value};
+
+use crate::inventory::Inventory;
+use crate::notes::{NoteKind, Notes};
+use crate::record::Problem;
+use crate::snapshot::is_id;
+use ends::End;
+use groups::ReplicationGroup;
+
+/// The resource type that stands for a replication group in the cluster.
+pub(crate) const STORAGE_REPLICA: &str = "Storage Replica";
+
+/// The note on an end of a replication that cannot be paired.
+pub(crate) const UNPAIRED: &str = "it is not known which disks Storage Replica copies, or where \
+    (Get-SRGroup with its DataVolumes, Get-SRPartnership; the collector lists both)";
+
+/// The storage of a stretch cluster, under the real names; empty for any other cluster.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Stretch {
+    pub partnerships: Vec<Partnership>,
+    /// The disks outside every partnership, each with the nodes of its site.
+    pub unreplicated: BTreeMap<String, Vec<String>>,
+    /// The resources and the empty groups that only serve the replication, which a lab does not
+    /// need.
+    pub unused: BTreeSet<String>,
+}
+
+/// The replication of some disks.
+#[derive(Clone, Debug)]
+pub(crate) struct Partnership {
+    /// The disks of the source.
+    pub disks: Vec<String>,
+    pub source: Vec<String>,
+    pub destination: Vec<String>,
+    /// The nodes of the destination that may own its disks.
+    pub takers: Vec<String>,
+    pub is_synchronous: bool,
+    pub is_automatic: bool,
+    pub is_behind: bool,
+}
+
+/// The state of the search for partnerships.
+struct Pairing<'a> {
+    snapshot: &'a Snapshot,
+    listed: &'a [ReplicationGroup],
+    notes: &'a mut Notes,
+    found: Stretch,
+}
+
+impl Stretch {
+    /// Finds the storage of each site, and removes from `snapshot` the reports of missing paths
+    /// that no site ever has.
+    pub(crate) fn of(
+        inventory: &Inventory,
+        snapshot: &mut Snapshot,
+        notes: &mut Notes,
+    ) -> Result<Self, Problem> {
+        let mut pairing = Pairing {
+            listed: &groups::all(inventory)?,
+            snapshot,
+            notes,
+            found: Self::default(),
+        };
+        if pairing.pair_all() {
+            pairing.find_unreplicated();
+        }
+        let found = pairing.found;
+        for disk in &mut snapshot.resources {
+            found.forget_foreign_paths(disk);
+        }
+        Ok(found)
+    }
+
+    fn forget_foreign_paths(&self, disk: &mut ResourceInfo) {
+        let mut partnerships = self.partnerships.iter();
+        let own = partnerships.find(|it| it.disks.contains(&disk.name));
+        let site = own
+            .map(|it| &it.source)
+            .or(self.unreplicated.get(&disk.name));
+        if let (Some(site), Some(Value::Texts(nodes))) =
+            (site, disk.private.get_mut(UNREACHABLE_FROM))
+        {
+            nodes.retain(|it| site.contains(it));
+            if nodes.is_empty() {
+                disk.private.remove(UNREACHABLE_FROM);
+                disk.private.remove("StateInfo");
+            }
+        }
+    }
+}
+
+impl<'a> Pairing<'a> {
+    /// Pairs the ends of all replications; returns whether none is left over.
+    fn pair_all(&mut self) -> bool {
+        let all = End::all(self.snapshot, self.listed);
+        if let Some(group) = self.listed.first().filter(|_| all.is_empty()) {
+            self.notes.doubt(UNPAIRED, &group.name);
+        }
+        let (foreign, own): (Vec<_>, Vec<_>) = all
+            .iter()
+            .partition(|it| it.has_foreign_partner(self.snapshot, &all));
+        foreign.into_iter().for_each(|it| self.leave_out(it));
+        let (mut sources, mut destinations): (Vec<_>, Vec<_>) =
+            own.into_iter().partition(|it| it.is_source());
+        self.leave_out_hidden_parts(&sources, &mut destinations);
+        // Without names, any destination will do if all are at one site, and each source has one.
+        let are_alike = sources.len() == destinations.len()
+            && destinations.windows(2).all(|it| it[0].nodes == it[1].nodes);
+        // A destination with as many disks is a better guess than a smaller one.
+        for is_exact in [true, false] {
+            sources.retain(|source| {
+                let fits = |it: &&End<'_>| {
+                    it.is_partner_of(source).unwrap_or(are_alike)
+                        && (!is_exact || it.disks().count() == source.size())
+                        && source.can_copy_to(it)
+                };
+                let at = destinations.iter().position(fits);
+                at.map(|at| self.pair(source, destinations.remove(at)))
+                    .is_none()
+            });
+        }
+        // A resource that is left over gets this note when the model adapts its type.
+        let unlisted = sources.iter().filter(|it| it.resource.is_none());
+        for volume in unlisted.flat_map(|it| &it.volumes) {
+            self.notes.doubt(UNPAIRED, &volume.name);
+        }
+        sources.is_empty() && destinations.is_empty()
+    }
+
+    /// Leaves out an end whose partner is in another cluster. It takes over only by hand.
+    fn leave_out(&mut self, end: &End<'_>) {
+        let text = "Storage Replica has its other copy in another cluster, which takes over only \
+                    by hand";
+        self.notes.omit(text, &end.label());
+        let is_copy = !end.is_source() && !end.has_role();
+        let unused = end.resource.into_iter();
+        self.mark_unused(unused.chain(end.disks().filter(|_| is_copy)));
+    }
+
+    /// Leaves out the nameless resources and the empty groups of those sources that only their
+    /// shared volumes show. Windows may list the resource, its group, both or neither.
+    fn leave_out_hidden_parts(&mut self, sources: &[&End<'_>], others: &mut Vec<&End<'_>>) {
+        let count = sources.iter().filter(|it| it.resource.is_none()).count();
+        let is_part = |it: &mut &End<'_>| it.name.is_none() && it.disks().count() < 2;
+        for part in others.extract_if(.., is_part).take(count) {
+            self.mark_unused(part.own.iter().copied());
+        }
+        let is_empty = |name: &&String| self.snapshot.resources.iter().all(|it| it.group != **name);
+        let groups = self.snapshot.groups.iter().map(|it| &it.name);
+        let hidden = groups.filter(|it| is_id(it)).filter(is_empty).take(count);
+        self.found.unused.extend(hidden.cloned());
+    }
+
+    fn mark_unused<'r>(&mut self, resources: impl Iterator<Item = &'r ResourceInfo>) {
+        let names = resources.map(|it| it.name.clone());
+        self.found.unused.extend(names);
+    }
+
+    fn pair(&mut self, source: &End<'a>, destination: &End<'a>) {
+        let logs = self.logs_of(source);
+        let mut disks = source.volumes.clone();
+        let mut own = Vec::from_iter(source.disks().filter(|_| source.has_role()));
+        // Listings do not tell which disk has a drive letter. Any one ties the role to its site.
+        own.sort_by_key(|it| !source.is_log(it));
+        disks.extend(own);
+        disks.truncate(source.copied_to(destination));
+        let is_log_lost = logs
+            .iter()
+            .any(|it| matches!(it.state, ResourceState::Offline | ResourceState::Failed));
+        let is_behind = source.is_behind() || destination.is_behind() || is_log_lost;
+        let disks = Vec::from_iter(disks.iter().map(|it| it.name.clone()));
+        let (is_synchronous, is_automatic) = self.modes_of(source, &disks, is_behind);
+        let nodes = source.nodes.clone().unwrap_or_default();
+        let others = match destination.nodes_apart_from(source) {
+            Some(others) => others.clone(),
+            // While its site is down, a node of the source may own the destination's group.
+            None => self.nodes(|it| !nodes.contains(it)),
+        };
+        let may_own = |node: &&String| destination.own.iter().all(|it| it.allows(node));
+        self.found.partnerships.push(Partnership {
+            takers: others.iter().filter(may_own).cloned().collect(),
+            is_behind: is_behind || self.rows_of(source).any(|it| it.is_in_sync == Some(false)),
+            source: nodes,
+            destination: others,
+            disks,
+            is_synchronous,
+            is_automatic,
+        });
+        let unused = destination.own.iter().copied().chain(source.resource);
+        self.mark_unused(unused.chain(logs));
+        let text = "the arrays of Storage Replica fail only together with their sites";
+        self.notes.omit(text, "");
+    }
+
+    fn nodes(&self, is_wanted: impl Fn(&String) -> bool) -> Vec<String> {
+        let all = self.snapshot.nodes.iter().map(|it| &it.name);
+        all.filter(|it| is_wanted(it)).cloned().collect()
+    }
+
+    /// Returns the rows of Get-SRGroup about a source and its partner. If the source's name is not
+    /// listed, any row may be its own, and the worst counts.
+    fn rows_of(&self, source: &End<'a>) -> impl Iterator<Item = &'a ReplicationGroup> + use<'a> {
+        let (own, partner) = (source.listed, source.partner());
+        let is_alone = own.is_some() && partner.is_none() && self.listed.len() > 2;
+        self.listed.iter().filter(move |it| match (own, partner) {
+            (Some(own), Some(partner)) => it.name == own.name || it.name == *partner,
+            (Some(own), None) if is_alone => it.name == own.name,
+            _ => true,
+        })
+    }
+
+    /// Returns whether a replication is synchronous, and whether its copy takes over by itself.
+    fn modes_of(&mut self, source: &End<'a>, disks: &[String], is_behind: bool) -> (bool, bool) {
+        let least = |value: fn(&ReplicationGroup) -> Option<bool>| {
+            self.rows_of(source).filter_map(value).min()
+        };
+        let (is_synchronous, is_in_sync) =
+            (least(|it| it.is_synchronous), least(|it| it.is_in_sync));
+        let is_automatic = least(|it| it.is_automatic);
+        for disk in disks {
+            if is_behind || is_in_sync == Some(false) {
+                let text = "a copy of Storage Replica that is not in sync stays behind";
+                self.notes.assume(text, disk);
+            } else if is_synchronous.and(is_in_sync).is_none() {
+                let text = "Storage Replica is assumed to be synchronous and in sync (Get-SRGroup)";
+                self.notes.add_caveat(NoteKind::Assumed, text, disk);
+            }
+        }
+        let is_synchronous = is_synchronous.unwrap_or(true);
+        (is_synchronous, is_automatic.unwrap_or(is_synchronous))
+    }
+
+    /// Returns the log of a source's shared volumes, which is a shared volume too.
+    fn logs_of(&mut self, source: &End<'a>) -> Vec<&'a ResourceInfo> {
+        let own = Vec::from_iter(source.disks());
+        let logs = match source.listed.and_then(|it| it.log.as_ref()) {
+            _ if source.has_role() => Vec::new(),
+            _ if !own.is_empty() => own,
+            Some(path) => Vec::from_iter(ends::volume_at(self.snapshot, path)),
+            None => Vec::from_iter(self.guess_log(source)),
+        };
+        // The log is at the source's site, so the other has no path to it.
+        let sites = logs
+            .iter()
+            .filter_map(|it| Some((it.name.clone(), source.nodes.clone()?)));
+        self.found.unreplicated.extend(sites);
+        logs
+    }
+
+    /// Returns a shared volume at the source's site that is in no partnership and has no guest. If
+    /// other roles may keep files on it, it must also be named like a log.
+    fn guess_log(&mut self, source: &End<'a>) -> Option<&'a ResourceInfo> {
+        let (snapshot, nodes) = (self.snapshot, source.nodes.as_ref()?);
+        let paths = self.listed.iter().flat_map(|it| &it.volumes);
+        let data = Vec::from_iter(paths.filter_map(|it| ends::volume_at(snapshot, it)));
+        let has_other_users = ends::has_unknown_files(snapshot);
+        let is_named = |it: &ResourceInfo| {
+            let path = it.private.get("Path").map(Value::to_string);
+            let mut names = path.iter().chain([&it.name]);
+            names.any(|name| name.to_lowercase().contains("log"))
+        };
+        let volumes = snapshot.resources.iter().filter(|it| {
+            it.shared_volume
+                && !data.contains(it)
+                && !self.found.unused.contains(&it.name)
+                && ends::owner(snapshot, it).is_some_and(|it| nodes.contains(it))
+                && !ends::has_guests(snapshot, it)
+                && (is_named(it) || !has_other_users)
+        });
+        let log = volumes.min_by_key(|it| !is_named(it))?;
+        let text = "taken for the log of Storage Replica (LogVolume of Get-SRGroup)";
+        match has_other_users {
+            true => self.notes.add_caveat(NoteKind::Assumed, text, &log.name),
+            false => self.notes.assume(text, &log.name),
+        }
+        Some(log)
+    }
+
+    /// Gives each disk outside every partnership to the site of its owner.
+    fn find_unreplicated(&mut self) {
+        let snapshot = self.snapshot;
+        let pools = snapshot.resources.iter();
+        let pools = pools.filter(|it| it.resource_type == "Storage Pool");
+        let has_site_pools = !snapshot.pools.is_empty() && pools.count() > 1 && has_sites(snapshot);
+        if self.found.partnerships.is_empty() && !has_site_pools {
+            return;
+        }
+        for disk in snapshot.resources.iter().filter(|it| it.disk.is_some()) {
+            let Stretch {
+                partnerships,
+                unreplicated,
+                unused,
+            } = &mut self.found;
+            let is_copied = partnerships.iter().any(|it| it.disks.contains(&disk.name));
+            let Some(owner) = ends::owner(snapshot, disk).filter(|_| !is_copied) else {
+                continue;
+            };
+            let sides = partnerships.iter();
+            let mut sides = sides.flat_map(|it| [&it.source, &it.destination]);
+            let site = sides.find(|it| it.contains(owner)).cloned();
+            let site = site.or_else(|| ends::nodes_with(snapshot, &[disk], owner));
+            unreplicated.extend(site.map(|it| (disk.name.clone(), it)));
+            // Windows does not replicate this volume, and no client needs it.
+            if disk.name.contains("ClusterPerformanceHistory") && unused.insert(disk.name.clone()) {
+                let text = "the history of performance is lost with its site";
+                self.notes.omit(text, &disk.name);
+            }
+        }
+    }
+}
+
+fn has_sites(snapshot: &Snapshot) -> bool {
+    let nodes = snapshot.nodes.iter();
+    let sites = nodes.filter_map(|it| snapshot.domain_of(&it.name, FaultDomainKind::Site));
+    BTreeSet::from_iter(sites).len() > 1
+}
