@@ -8,7 +8,7 @@ use super::windows::{Cluster, GIB, Witness};
 
 const PINNED: &str = "cause: no other node is a possible owner";
 
-fn audit(cluster: &Cluster, entries: &str) -> Report {
+pub(crate) fn audit(cluster: &Cluster, entries: &str) -> Report {
     let text = format!("accept: 1\n{entries}");
     let acceptance = Acceptance::check("accept.yaml", text.as_bytes()).1.unwrap();
     cluster.audit(&Options {

@@ -12,7 +12,11 @@ mod plans;
 mod present;
 mod probes;
 mod replicated;
+mod routed;
+mod rules;
+mod shown;
 mod sql;
+mod stretch;
 mod windows;
 
 use audit::{Audit, Options, Played, Report, Subject};
