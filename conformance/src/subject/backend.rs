@@ -384,7 +384,12 @@ fn node_seen(world: &dyn Backend, id: NodeId, before: Option<&NodeSeen>) -> Node
         cluster_state: cluster_state.map(|it| it.number()),
         log: snapshot.map_or_else(Vec::new, |snapshot| {
             let seen = |it: &lab_backend::EventRecord| (world.plan.names.of_node(it.node), it.id);
-            snapshot.events.iter().map(seen).collect()
+            snapshot
+                .events
+                .iter()
+                .map(AsRef::as_ref)
+                .map(seen)
+                .collect()
         }),
         has_witness_hive: snapshot.is_some_and(|snapshot| snapshot.witness_hive),
         registry: world

@@ -285,13 +285,12 @@ impl Scenery {
             self.rules = rules.to_vec();
         }
         // Without a cluster, the last one's settings stand: a node that is out may not know them.
-        if let Some(member) = authority(world)
-            && self
-                .settings
-                .as_ref()
-                .is_none_or(|it| !it.0.has_settings_of(&member.hive))
-        {
-            self.settings = Some((Arc::clone(&member.hive), Settings::read(&member.hive)));
+        if let Some(member) = authority(world) {
+            // The next comparison then finds only what has changed since this one.
+            let known = self.settings.take();
+            let known = known.filter(|(hive, _)| hive.has_settings_of(&member.hive));
+            let settings = known.map_or_else(|| Settings::read(&member.hive), |(_, it)| it);
+            self.settings = Some((Arc::clone(&member.hive), settings));
         }
         let cluster = Configuration::of(world, self.settings.as_ref().map(|it| &it.1));
         let cluster = Some(cluster).filter(|it| self.cluster.as_ref() != Some(it));

@@ -1,7 +1,7 @@
 // A table of objects: a click or an arrow key selects one, and a right click or Enter opens its menu.
 
 /** @import { Cell, Row, Selection } from "./types.js" */
-import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { SEVERITY } from "./health.mjs";
 import { glyph, statusText } from "./icons.mjs";
 import { openMenu, select } from "./menu.mjs";
@@ -19,6 +19,13 @@ export const cellText = (cell) => (typeof cell === "string" ? cell : cell.word);
 
 /** @type {(cell: Cell) => string} The worst status comes first, and the highest priority. */
 const sortKey = (cell) => (typeof cell === "string" ? { High: "1", Medium: "2", Low: "3" }[cell] ?? cell : `${SEVERITY.indexOf(cell.health)} ${cell.word}`);
+
+/** @param {{ row: Row }} props An action changes few of many rows, and the others are not compared again. */
+function Cells({ row: { icon, cells } }) {
+  const cell = (/** @type {Cell} */ it, /** @type {number} */ place) =>
+    html`<td title=${cellText(it)}>${place === 0 && glyph(icon, "soft")}${typeof it === "string" ? it : statusText(it)}</td>`;
+  return useMemo(() => cells.map(cell), [icon, JSON.stringify(cells)]);
+}
 
 /** @param {{ label: string, head?: string[], rows: Row[], selected?: Selection, isSorted?: boolean }} props without a `head` it has only rows */
 export function Grid({ label, head, rows, selected, isSorted }) {
@@ -49,7 +56,7 @@ export function Grid({ label, head, rows, selected, isSorted }) {
     aria-selected=${at === current} tabindex=${at === Math.max(0, current) ? 0 : -1} onClick=${() => pick(row)}
     onContextMenu=${(/** @type {Event} */ event) => withMenu(event, row)} onDblClick=${(/** @type {Event} */ event) => withMenu(event, row)}
     onKeyDown=${(/** @type {KeyboardEvent} */ event) => onKeyDown(event, at)}>
-    ${row.cells.map((it, place) => html`<td title=${cellText(it)}>${place === 0 && glyph(row.icon, "soft")}${typeof it === "string" ? it : statusText(it)}</td>`)}</tr>`;
+    <${Cells} row=${row} /></tr>`;
   return html`<div class="grid" ref=${ref}><table role="grid" aria-label=${label}>${head && html`<thead><tr>${head.map(heading)}</tr></thead>`}
     <tbody>${sorted.slice(first, first + ROWS_MAX).map((it, at) => line(it, first + at))}</tbody></table>
     ${rows.length > ROWS_MAX && html`<p class="small">${ROWS_MAX} of ${rows.length} are shown. Search for the others.</p>`}</div>`;

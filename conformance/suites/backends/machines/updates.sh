@@ -83,7 +83,7 @@ edit() {
     2 | 9) app "$1" ;;
     3 | 8) option="--work_mem=$1MB" colour="colour$1" ;;
     5) update_port=$((port + 1)) ;;
-    6) database 6 'RUN rm /start-postgres' ;;
+    6) database 6 'COPY Dockerfile /start-postgres' ;;
     7) database 7 && echo SHAPE=round >"$files/app.env" ;;
     esac >/dev/null
 }
@@ -110,8 +110,9 @@ goes_through_ten_updates() {
     echo "    $(wc -l <"$folder/acked") rows"
 }
 
+# Without a network namespace of its own, that engine would delete the bridge of this computer's.
 refuses_another_engine() {
-    dockerd --host "unix://$folder/other.sock" --data-root "$folder/other" --bridge none \
+    unshare --net dockerd --host "unix://$folder/other.sock" --data-root "$folder/other" --bridge none \
         --exec-root "$folder/other-exec" --pidfile "$folder/other.pid" --iptables=false \
         --ip-masq=false >/dev/null 2>&1 &
     other=$! running="$running $!"
@@ -170,7 +171,7 @@ part_updates() {
     check "the last edits are in effect" has app 'echo $VERSION $COLOUR $SHAPE' '9 colour8 round'
     check "also in the cluster database" test "$(query "$update_port" 'show work_mem')" = 8MB
     [ -z "${TIMES:-}" ] || times_an_update
-    database 12 'RUN false'
+    database 12 'COPY missing /'
     check "--replace deletes nothing if the build fails" \
         with_lab with_flag --replace exits 3 'cannot build'
     check "a snapshot from before all updates restores" exits 0 'is up' restore first --wait

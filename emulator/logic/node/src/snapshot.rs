@@ -53,7 +53,7 @@ pub struct NodeSnapshot {
     /// The states of the resources that this node runs.
     pub running: SharedMap<ResourceId, ResourceState>,
     /// The event log, oldest first, including events replicated from other members.
-    pub events: Arc<Vec<EventRecord>>,
+    pub events: Arc<Vec<Arc<EventRecord>>>,
     /// The disks whose reservation this node believes it holds.
     pub disks: Vec<DiskId>,
     /// Whether this node believes it holds the witness disk's reservation or the witness share's

@@ -39,5 +39,5 @@ pub struct Facts {
     /// State of every resource of the groups that this node owns.
     pub running: base::SharedMap<ResourceId, ResourceState>,
     /// The event log of this node, other members' events included; oldest first.
-    pub events: Arc<Vec<eventlog::EventRecord>>,
+    pub events: Arc<Vec<Arc<eventlog::EventRecord>>>,
 }

@@ -71,7 +71,7 @@ pub enum Output {
     /// To messaging.
     Send { to: NodeSet, message: Message },
     /// Publishes the events in the node's shared state.
-    Publish { events: Arc<Vec<EventRecord>> },
+    Publish { events: Arc<Vec<Arc<EventRecord>>> },
 }
 
 wire::codec!(enum Level {

@@ -33,7 +33,8 @@ pub const EVENTS_MAX: usize = 512;
 /// The event-log replication manager of one node.
 #[derive(Clone, Debug, Default)]
 pub struct EventLog {
-    events: Arc<Vec<EventRecord>>,
+    /// Each new event copies the list, which snapshots share, but not the texts of its events.
+    events: Arc<Vec<Arc<EventRecord>>>,
     numbers: u64,
 }
 
@@ -71,7 +72,7 @@ impl EventLog {
         if events.len() >= EVENTS_MAX {
             events.drain(..EVENTS_MAX / 4);
         }
-        events.push(record);
+        events.push(Arc::new(record));
         out.push(Output::Publish {
             events: Arc::clone(&self.events),
         });

@@ -54,7 +54,7 @@ fn an_event_is_kept_and_offered_to_every_other_member() {
     assert_eq!(to, [node(2), node(3)].into_iter().collect());
     assert_eq!((record.node, record.id), (node(1), 1254));
     assert_eq!(record.level, Level::Error);
-    assert_eq!(bench.manager.events.as_slice(), [record]);
+    assert_eq!(bench.manager.events.as_slice(), [Arc::new(record)]);
 }
 
 #[test]
@@ -82,7 +82,7 @@ fn an_offer_is_kept_only_from_the_node_that_it_is_about() {
         };
         bench.handle(Input::Message { from, message });
     }
-    assert_eq!(bench.manager.events.as_slice(), [record]);
+    assert_eq!(bench.manager.events.as_slice(), [Arc::new(record)]);
 }
 
 #[test]

@@ -51,7 +51,7 @@ fn comments_layout_and_spelled_out_defaults_are_no_changes() {
         ("\n", "\r\n"),
         ("  n1: {}\n  n2: {}", "  n[1-2]: { networks: [lan] }"),
         ("image: app, cmd: serve", "cmd: serve, image: app"),
-        ("  - run: 10s", "  - { run: 10s } # why"),
+        ("  - run: 10s", "  # why\n  - run: 10s # so long"),
     ] {
         let changes = after(old, new);
         assert!(
