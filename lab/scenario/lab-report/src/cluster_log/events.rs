@@ -30,6 +30,7 @@ const SYSTEM: &[(u16, &str)] = &[
     (1070, "this node failed to join failover cluster: a member refuses it"),
     (1073, "the service was halted to prevent an inconsistency"),
     (1080, "the service failed to update the cluster database"),
+    (1092, "failed to form cluster"),
     (1126, "the interface for cluster node '{node}' on network '{network}' is unreachable"),
     (1127, "the interface for cluster node '{node}' on network '{network}' failed"),
     (1129, "network '{network}' is partitioned"),
@@ -44,8 +45,10 @@ const SYSTEM: &[(u16, &str)] = &[
     (1231, "resource '{resource}' has an error logging on to the domain; {words}"),
     (1254, "role '{role}' has exceeded its failover threshold"),
     (1558, "there is a problem with the witness resource"),
+    (1561, "this node does not have the latest copy of the configuration"),
     (1562, "the witness failed a periodic health check on file share"),
     (1564, "the witness failed to arbitrate for the file share"),
+    (1573, "no cluster is formed, because the witness was not accessible"),
     (1592, "this node lost communication with cluster node '{node}', which is back"),
     (1672, "node '{node}' has been quarantined."),
     (1673, "node '{node}' has entered the isolated state"),
@@ -53,6 +56,7 @@ const SYSTEM: &[(u16, &str)] = &[
     (4870, "the watchdog has lost contact with the 'ClusSvc.exe' process, and takes action"),
     (5120, "Shared Volume '{resource}' has entered a paused state"),
     (5142, "Shared Volume '{resource}' is no longer accessible"),
+    (5398, "the latest copy of cluster configuration data was not found; {words}"),
 ];
 
 /// Returns the text of the System event `id` for a notice. `routes.me` is the node that logs it.
