@@ -71,6 +71,7 @@ kinds! {
     JoinFailed: trouble, "the node cannot join or form the cluster[: {o}]";
     JoinRefused: trouble, "the node may not join[: {o}][, status {d}]";
     Votes: context, "of the members {o}, {d} have a vote (0 is the witness)";
+    ForcedDatabase: context, "the node has the database of a forced quorum";
     OneVoteShort: context, "one vote is missing, so the witness is needed";
     WitnessWon: context, "the node has won the witness";
     WitnessNewer: trouble, "the witness has a newer tag than the node";
@@ -102,6 +103,7 @@ kinds! {
     ReservationRefused: trouble, "a disk cannot be reserved[: {s}][, status {d}]";
     DiskFlagged: context, "a disk is marked for chkdsk[: {s}]";
     DiskRemoved: trouble, "Windows has lost a disk[: {s}]";
+    CopyNotReady: trouble, "the copy of {s} may lack writes, and takes over only by force";
     VolumePaused: trouble, "I/O to a shared volume is paused[: {s}][, {d}]";
     VolumeInaccessible: trouble, "a shared volume is no longer accessible[: {s}][, error {d}]";
     NameAccount: trouble, "a network name[ ({s})] {o}[: {d}]";
@@ -132,6 +134,8 @@ kinds! {
     DatabaseStarting: context, "database {s} starts";
     DatabaseFileMissing: trouble, "a file of a database cannot be opened";
     DatabaseReady: context, "database {s} has recovered";
+    DatabaseChecked: context, "a check of database {s} has found no error";
+    SnapshotSuspect: context, "the snapshot of a check of {s} is suspect, and not the database";
     DeviceError: trouble, "SQL Server's I/O fails with error {d}";
     DatabaseUnavailable: trouble, "a database has stopped[: {s}][; it fails availability group \
         {r}]";

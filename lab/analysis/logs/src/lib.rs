@@ -16,6 +16,7 @@ mod databases;
 #[cfg(feature = "binary")]
 mod evtx;
 mod fact;
+mod forced;
 mod kind;
 mod lines;
 mod names;
@@ -37,6 +38,7 @@ pub use align::Options;
 pub use background::{Background, Recurrence};
 pub use catalogue::{Code, CodeKind, Event, Level, Provider, advice_for};
 pub use fact::{Fact, File, Logs, Name, Time};
+pub use forced::ForcedStart;
 pub use kind::Kind;
 pub use lines::for_each as for_each_line;
 pub use quote::Quote;

@@ -14,5 +14,7 @@ pub(super) const ROWS: &[Rule] = &[
     row(K::ReplicaMovement, Lab, "<{s}>: the replica is SUSPENDED").detail("suspended"),
     row(K::ReplicaMovement, Lab, "<{s}>: the replica is SYNCHRONIZ").detail("resumed"),
     row(K::ReplicaMovement, Lab, "<{s}>: the replica is PRIMARY").detail("resumed"),
+    row(K::ForcedDatabase, Lab, "[DM] database brought up to {*}_"),
+    row(K::CopyNotReady, Lab, "<{s}>: this copy may lack writes"),
     row(K::Defect, Lab, "<{s}>: the failover has lost acknowledged writes"),
 ];

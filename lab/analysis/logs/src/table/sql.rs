@@ -53,6 +53,7 @@ pub(super) const ROWS: &[Rule] = &[
     errorlog(K::DataMovement, Unverified, "data movement for database '{s}' has been {d}"),
     errorlog(K::DatabaseReady, Unverified, "Recovery completed for database {s} ("),
     errorlog(K::DatabaseReady, Unverified, "Restore is complete on database '{s}'"),
+    errorlog(K::DatabaseChecked, Unverified, "DBCC CHECKDB ({s}) {*}found 0 errors"),
     errorlog(K::SqlStarting, PublishedLog, "Starting up database 'master'"),
     errorlog(K::DatabaseStarting, PublishedLog, "Starting up database '{s}'"),
     errorlog(K::SqlReady, Unverified, "Recovery is complete."),

@@ -18,6 +18,8 @@ const RESOURCES_MAX: usize = 100_000;
 pub(super) struct Head {
     /// The name of the current section; `None` if it has log rows with a time.
     table: Option<String>,
+    /// Whether the rows of the current section are events.
+    pub(super) has_events: bool,
     columns: Vec<String>,
     /// The names of nodes and resources, by their ids.
     names: BTreeMap<String, String>,
@@ -38,6 +40,7 @@ impl Head {
         };
         let is_log = LOGS.iter().any(|part| name.contains(part));
         self.table = (!is_log).then(|| name.to_owned());
+        self.has_events = name == "System" || name.contains("/Operational");
         self.columns.clear();
         true
     }

@@ -94,13 +94,13 @@ impl<'a> TextReader<'a> {
     }
 
     fn read_line(&mut self, number: u32, line: &str) {
-        if let Some(record) = row::parse(line) {
+        if let Some(record) = row::parse(line, self.head.has_events) {
             self.begin(number, record);
         } else if self.head.enters_section(line) || self.head.read(line, self.store) {
             self.close();
         } else if line.starts_with("Event Xml:") || line.ends_with("XML:") {
             self.awaits_xml = true;
-        } else if is_frame(line) {
+        } else if is_frame(line) || is_prompt(line) {
             self.close();
         } else if let Some((id, text)) = fields::heading(line).filter(|_| !self.is_in_row()) {
             self.add_field(number, Field::Number, id);
@@ -351,4 +351,15 @@ fn is_frame(line: &str) -> bool {
     ["<?xml", "<Events", "</Events", "Event["]
         .iter()
         .any(|start| line.starts_with(start))
+}
+
+/// Returns whether a line is a command at a prompt of PowerShell, such as `PS C:\>` or, in a remote
+/// session, `[oak]: PS C:\>`.
+fn is_prompt(line: &str) -> bool {
+    let remote = line.strip_prefix('[').and_then(|it| it.split_once("]: "));
+    let command = remote.map_or(line, |(_, rest)| rest).strip_prefix("PS");
+    let path = command.and_then(|it| it.split_once('>'));
+    path.is_some_and(|(path, _)| {
+        path.trim().is_empty() || path.starts_with(' ') && path.contains(['\\', '/'])
+    })
 }

@@ -9,9 +9,12 @@ use crate::{Level, Provider};
 /// The maximum offset of a row's process and thread ids, in bytes.
 const PREFIX_MAX: usize = 160;
 /// The sections whose rows begin with their name.
-const SECTIONS: [&str; 3] = ["[System] ", "[Operational] ", "[Verbose] "];
+const SECTIONS: [&str; 3] = [EVENT_SECTIONS[0], EVENT_SECTIONS[1], "[Verbose] "];
+/// Those whose rows are events. There a critical event has the level DBG.
+const EVENT_SECTIONS: [&str; 2] = ["[System] ", "[Operational] "];
 
-pub(super) fn parse(line: &str) -> Option<Record> {
+/// Parses a line. `is_event` says that it stands in a section of events, which it need not name.
+pub(super) fn parse(line: &str, is_event: bool) -> Option<Record> {
     let (process, rest) = ids(line).map_or((None, line), |(id, rest)| (Some(id), rest));
     let section = SECTIONS.iter().find_map(|name| rest.strip_prefix(name));
     let rest = section.unwrap_or(rest);
@@ -26,10 +29,13 @@ pub(super) fn parse(line: &str) -> Option<Record> {
     if process.is_none() && !(has_form && stamp.is_none_or(is_of_log)) {
         return None;
     }
+    let prefix = &line[..line.len() - rest.len()];
+    let is_critical = rest.starts_with("DBG")
+        && (is_event || EVENT_SECTIONS.iter().any(|name| prefix.contains(name)));
     let mut record = Record {
         form: Form::ClusterLog,
         stamp,
-        level: level.map(|it| it.0),
+        level: level.map(|it| if is_critical { Level::Critical } else { it.0 }),
         provider: Provider::Cluster,
         // Ignore the process id of rows in the named sections: they are not in order with the
         // diagnostic rows, so they would look like restarts of the service.
