@@ -195,6 +195,15 @@ impl Subject {
         self.real.as_ref().map(|it| &*it.whole)
     }
 
+    /// Returns the listed partnerships of Storage Replica.
+    #[must_use]
+    pub fn partners(&self) -> Vec<import::Partners> {
+        self.real
+            .iter()
+            .flat_map(|it| it.listed.partners())
+            .collect()
+    }
+
     /// Returns what is broken in the listed cluster.
     pub(crate) fn defects(&self) -> &[Defect] {
         self.real.as_ref().map_or(&[], |it| &it.defects)
