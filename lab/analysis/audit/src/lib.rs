@@ -41,7 +41,9 @@ pub use accepted::Accepted;
 pub use copies::DataAtRisk;
 pub use failure::FailureKind;
 pub use pauses::StoragePause;
-pub use recovery::{Action, Attempt, DamagedCopy, DownObject, Replica};
+pub use recovery::{
+    Action, Attempt, DamagedCopy, DownObject, GroupHistory, Replica, ReplicatedDisk, Turn,
+};
 pub use rehearsal::{Fault, Incident, Prevention, Rehearsal, ResourceFault};
 pub use remedy::{NewWitness, string as powershell_string};
 pub use report::{Finding, Fix, Played, PredictedOutage, Report, Verdict};

@@ -39,6 +39,21 @@ impl Replica {
     }
 }
 
+/// A change of the direction of a replication. Its names are those of the real cluster.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Turn {
+    /// The resources of the replicated disks.
+    pub disks: Vec<String>,
+    /// A node of the copy that becomes the source.
+    pub node: String,
+    /// The replication group of that copy, if it is known.
+    pub group: Option<String>,
+    /// A node of the lost source, if one is known.
+    pub old_node: Option<String>,
+    /// The replication group of the lost source, if it is known.
+    pub old_group: Option<String>,
+}
+
 /// An object that may be down. Its names are those of the real cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DownObject {
@@ -54,6 +69,27 @@ pub enum DownObject {
     Resource(String),
     /// A secondary replica, which is down while it receives no changes.
     Replica(Replica),
+}
+
+impl DownObject {
+    /// Returns the command that moves a role to a node; `None` for other objects.
+    #[must_use]
+    pub fn move_to(&self, node: &str) -> Option<Action> {
+        match self {
+            Self::Role(role) => Some(Action::MoveRole(role.clone(), node.to_owned())),
+            _ => None,
+        }
+    }
+
+    /// Returns the command that starts a role or a resource; `None` for other objects.
+    #[must_use]
+    pub fn start(&self) -> Option<Action> {
+        match self {
+            Self::Role(role) => Some(Action::StartRole(role.clone())),
+            Self::Resource(name) => Some(Action::StartResource(name.clone())),
+            _ => None,
+        }
+    }
 }
 
 impl fmt::Display for DownObject {
@@ -72,10 +108,16 @@ impl fmt::Display for DownObject {
 pub enum Action {
     /// Starts the cluster service of a node, whose machine has been turned on.
     StartNode(String),
+    /// The same, but so that the node cannot form a cluster of its own.
+    JoinNode(String),
+    /// Stops the cluster service of a node.
+    StopNode(String),
     /// Ends the quarantine of a node.
     ClearQuarantine(String),
     /// Ends the pause of a node.
     ResumeNode(String),
+    /// Moves a role to a node.
+    MoveRole(String, String),
     /// Starts a role.
     StartRole(String),
     /// Starts a resource, after what it lacked has been repaired.
@@ -90,6 +132,8 @@ pub enum Action {
     ForceFailover(Replica),
     /// Lets a suspended replica catch up.
     ResumeReplica(Replica),
+    /// Makes the other copy of replicated disks their source, even if it is behind.
+    TurnReplication(Turn),
     /// A line of PowerShell that the simulator cannot play.
     Other(String),
 }
@@ -102,9 +146,18 @@ impl Action {
             |node: &str, switch: &str| format!("Start-ClusterNode -Name {}{switch}", string(node));
         match self {
             Self::StartNode(node) => start(node, ""),
+            Self::JoinNode(node) => start(node, " -PreventQuorum"),
+            Self::StopNode(node) => format!("Stop-ClusterNode -Name {}", string(node)),
             Self::ClearQuarantine(node) => start(node, " -ClearQuarantine"),
             Self::ForceQuorum(node) => start(node, " -ForceQuorum"),
             Self::ResumeNode(node) => format!("Resume-ClusterNode -Name {}", string(node)),
+            Self::MoveRole(role, node) => {
+                format!(
+                    "Move-ClusterGroup -Name {} -Node {}",
+                    string(role),
+                    string(node)
+                )
+            }
             Self::StartRole(role) => format!("Start-ClusterGroup -Name {}", string(role)),
             Self::StartResource(name) => format!("Start-ClusterResource -Name {}", string(name)),
             Self::SetOwners(resource, nodes) => format!(
@@ -124,6 +177,19 @@ impl Action {
                 "Get-ChildItem {} | Resume-SqlAvailabilityDatabase",
                 string(&format!(r"{}\AvailabilityDatabases", it.path))
             ),
+            Self::TurnReplication(it) => {
+                let or = |name: &Option<String>, word: &str| {
+                    name.as_deref().map_or(word.to_owned(), string)
+                };
+                format!(
+                    "Set-SRPartnership -NewSourceComputerName {} -SourceRGName {} \
+                     -DestinationComputerName {} -DestinationRGName {}",
+                    string(&it.node),
+                    or(&it.group, "SURVIVING_GROUP"),
+                    or(&it.old_node, "LOST_NODE"),
+                    or(&it.old_group, "LOST_GROUP")
+                )
+            }
             Self::Other(line) => line.clone(),
         }
     }

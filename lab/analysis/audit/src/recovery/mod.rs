@@ -1,6 +1,7 @@
 //! Plays an administrator's commands on a copy of a cluster of which some objects are down.
 
 mod action;
+mod history;
 mod steps;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,7 +23,8 @@ use crate::subject::{Subject, extended};
 use crate::trial::perform;
 use steps::{leave, power_off};
 
-pub use action::{Action, DownObject, Replica};
+pub use action::{Action, DownObject, Replica, Turn};
+pub use history::{GroupHistory, ReplicatedDisk};
 
 /// The time in which the cluster notices the damage, and gives up waiting for votes.
 const DAMAGE_SHOWS: Duration = Duration::from_secs(180);
@@ -42,6 +44,8 @@ pub struct DamagedCopy<'a> {
     session: Session,
     /// The roles that were down by themselves, and so do not return with the cluster.
     stopped: Vec<GroupId>,
+    /// The availability groups whose history it has.
+    known: Vec<GroupHistory>,
 }
 
 /// One attempt to repair a [`DamagedCopy`].
@@ -56,13 +60,14 @@ pub struct Attempt<'c, 'a> {
 impl<'a> DamagedCopy<'a> {
     /// Takes these objects down on a copy of `cluster` unless they are down as listed. Nodes lose
     /// their power. The copy gets the spare witness and the paused nodes that the `planned`
-    /// commands need.
+    /// commands need. Its availability groups first get their `histories`.
     ///
     /// # Errors
     /// The cluster does not form.
     pub fn of<'p>(
         cluster: &'a Simulated,
         down: &[DownObject],
+        histories: &[GroupHistory],
         planned: impl Iterator<Item = &'p Action> + Clone,
     ) -> Result<Self, Error> {
         let subject = cluster.subject();
@@ -79,16 +84,20 @@ impl<'a> DamagedCopy<'a> {
             snapshot: snapshot.ok_or_else(|| Error::Lab("the copy has no quorum".to_owned()))?,
             session: baseline.session(),
             stopped: Vec::new(),
+            known: Vec::new(),
             roles: baseline.roles.clone(),
             subject,
         };
         copy.stopped = down.iter().filter_map(|it| copy.role_of(it)).collect();
+        copy.relive(histories)?;
         let replicas = Vec::from_iter(down.iter().filter_map(|it| match it {
             DownObject::Replica(replica) => Some(replica),
             _ => None,
         }));
         let roles = BTreeSet::from_iter(replicas.iter().map(|it| &it.role));
-        let suspensions = roles.iter().filter_map(|it| copy.suspend(it, &replicas));
+        let roles = roles.iter().filter(|it| copy.lacks_history(it));
+        let suspensions = roles.filter_map(|it| copy.suspend(it, &replicas));
+        let cuts = planned.clone().flat_map(|it| copy.cut_replication(it));
         let pauses = planned.filter_map(|it| copy.pause(it));
         let stops = down.iter().filter_map(|it| copy.stop(it));
         let nodes = down.iter().filter_map(|it| match it {
@@ -100,6 +109,7 @@ impl<'a> DamagedCopy<'a> {
             .clone()
             .filter(|_| !down.contains(&DownObject::Cluster));
         let steps = pauses
+            .chain(cuts)
             .chain(suspensions.flatten())
             .chain(stops)
             .chain(Some(Step::Run(DAMAGE_SHOWS)))
@@ -246,10 +256,12 @@ impl Attempt<'_, '_> {
         let roles = copy.roles.iter();
         let roles = roles.filter(|(id, role)| {
             let waits = || {
-                self.is_forced
-                    && copy
-                        .availability_group(copy.subject.name(&role.name))
-                        .is_some()
+                let name = copy.subject.name(&role.name);
+                self.is_forced && copy.availability_group(name).is_some()
+                    || copy
+                        .known
+                        .iter()
+                        .any(|it| it.role == name && it.is_forced_since)
             };
             *target == DownObject::Cluster
                 && !copy.stopped.contains(id)

@@ -48,19 +48,7 @@ impl DamagedCopy<'_> {
         // A lab file or an older listing may have the primary on a node that is suspended now.
         let owner = group.owner.as_ref().filter(is_working);
         let primary = owner.or(working.clone().next())?;
-        let mut steps = vec![
-            step::offline_role(&group.group),
-            Step::Run(COMMAND_TAKES),
-            step::fail_over(&group.group, primary, true),
-            step::online_role(&group.group),
-            Step::Run(COMMAND_TAKES),
-        ];
-        steps.extend(
-            working
-                .filter(|it| *it != primary)
-                .map(|it| resume(&group.group, it)),
-        );
-        Some(steps)
+        Some(make_primary(&group.group, primary, working))
     }
 
     /// Returns the steps of a lab file for a command; `None` if the copy cannot play it.
@@ -72,6 +60,8 @@ impl DamagedCopy<'_> {
         };
         Some(vec![match action {
             Action::StartNode(node) => return start(node, StartOption::Plain),
+            Action::JoinNode(node) => return start(node, StartOption::PreventQuorum),
+            Action::StopNode(node) => step::stop(self.node(node)?),
             Action::ClearQuarantine(node) => return start(node, StartOption::ClearQuarantine),
             Action::ForceQuorum(node) => {
                 let mut steps = start(node, StartOption::ForceQuorum)?;
@@ -81,6 +71,9 @@ impl DamagedCopy<'_> {
                 return Some(steps);
             }
             Action::ResumeNode(node) => step::resume(step::name(self.node(node)?)),
+            Action::MoveRole(role, node) => {
+                step::move_role(self.role(role)?, Some(self.node(node)?))
+            }
             Action::StartRole(role) => step::online_role(self.role(role)?),
             Action::StartResource(name) => {
                 let resource = self.resource(name)?;
@@ -107,10 +100,33 @@ impl DamagedCopy<'_> {
                 step::fail_over(self.role(&it.role)?, self.node(&it.node)?, true)
             }
             Action::ResumeReplica(it) => resume(self.role(&it.role)?, self.node(&it.node)?),
+            Action::TurnReplication(turn) => return self.turn(turn),
             Action::SetWitness(witness) => witness.step(),
             Action::Other(_) => return None,
         }])
     }
+}
+
+/// Returns the steps that force a failover to `primary`, and resume the replicas that are to be
+/// `working`. The others stay suspended.
+pub(super) fn make_primary<'n>(
+    role: &str,
+    primary: &str,
+    working: impl Iterator<Item = &'n String>,
+) -> Vec<Step> {
+    let mut steps = vec![
+        step::offline_role(role),
+        Step::Run(COMMAND_TAKES),
+        step::fail_over(role, primary, true),
+        step::online_role(role),
+        Step::Run(COMMAND_TAKES),
+    ];
+    steps.extend(
+        working
+            .filter(|it| *it != primary)
+            .map(|it| resume(role, it)),
+    );
+    steps
 }
 
 /// Returns the steps with which a node leaves in order, and the votes are counted anew.

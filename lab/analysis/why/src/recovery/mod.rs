@@ -173,6 +173,7 @@ impl Recovery {
         let copy = match DamagedCopy::of(
             cluster,
             &Vec::from_iter(down.iter().filter_map(Down::target)),
+            &[],
             self.steps.iter().flat_map(|it| &it.actions),
         ) {
             Ok(copy) => copy,
