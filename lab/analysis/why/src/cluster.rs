@@ -55,6 +55,8 @@ pub fn listed_cluster(logs: &mut Logs) -> Option<Simulated> {
         .chain(of_listings)
         .filter(|_| found.is_ok())
     {
+        // A listing speaks of failures too, which are no rows of a log.
+        logs.facts.retain(|it| it.file != index);
         let name = std::mem::take(&mut logs.files[index].name);
         logs.files[index] = logs::File {
             name,

@@ -5,8 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use base::counted;
 use logs::{Fact, Kind, Logs, Provider, Recurrence};
 
-use crate::finding::{BURST_GAP, Facts, Finding, and, limit};
-use crate::objects::{SEARCH_MAX, backwards, family, is_online, is_severe, place, resource};
+use crate::finding::{BURST_GAP, Facts, Finding, and, limit, values};
+use crate::objects::{
+    SEARCH_MAX, backwards, family, is_critical, is_online, is_severe, is_suspension, place,
+    resource,
+};
 use crate::reasons::words;
 use crate::{Cause, Certainty, Class, coverage};
 
@@ -30,6 +33,7 @@ fn is_foreign(fact: &Fact) -> bool {
 /// own.
 fn topic(fact: &Fact) -> Option<&str> {
     match fact.kind {
+        kind if kind.is_only_error() && is_critical(fact) => resource(fact).or(Some(family(fact))),
         Kind::Defect | Kind::DiskFlagged | Kind::DeviceError | Kind::Harmless => {
             resource(fact).or(Some(family(fact)))
         }
@@ -50,11 +54,10 @@ pub(crate) fn findings<'a>(logs: &'a Logs, known: &[Finding<'a>]) -> (Vec<Findin
         .iter()
         .filter(|it| !used.contains(&std::ptr::from_ref(*it)))
     {
-        match topic(fact)
-            .filter(|_| fact.recurrence == Recurrence::Rare || !fact.kind.is_only_error())
-        {
+        let is_background = fact.recurrence != Recurrence::Rare && fact.kind.is_only_error();
+        match topic(fact).filter(|_| !is_background || is_critical(fact)) {
             Some(topic) => by_topic.entry((topic, &fact.node)).or_default().push(fact),
-            None => rest.extend(fact.kind.is_only_error().then_some(fact)),
+            None => rest.extend(Some(fact).filter(|it| it.kind.is_only_error() || is_critical(it))),
         }
     }
     let bursts = by_topic
@@ -64,6 +67,7 @@ pub(crate) fn findings<'a>(logs: &'a Logs, known: &[Finding<'a>]) -> (Vec<Findin
     let skipped = limit(&mut bursts, |it| it[0].at);
     let mut found = Vec::from_iter(bursts.iter().map(|it| of_object(logs, it)));
     found.extend(disconnected_replicas(logs, known));
+    found.extend(suspended_databases(logs, known));
     if known
         .iter()
         .chain(&found)
@@ -76,20 +80,53 @@ pub(crate) fn findings<'a>(logs: &'a Logs, known: &[Finding<'a>]) -> (Vec<Findin
         let has_answer = known.iter().chain(&found).any(|it| {
             !it.is_notice || !has_success || it.rows().any(|it| it.kind == Kind::OtherError)
         });
-        found.extend(without_failure(logs, rest, has_answer));
+        let critical = Vec::from_iter(rest.iter().copied().filter(|it| is_critical(it)));
+        found.extend(match critical.is_empty() {
+            true => without_failure(logs, rest, has_answer),
+            false => Some(error(&critical)),
+        });
     }
     (found, skipped)
 }
 
-/// Returns a finding for each replica whose connection timed out, unless a `known` failure of a
-/// node or of SQL Server at that time explains it.
-fn disconnected_replicas<'a>(logs: &'a Logs, known: &[Finding<'a>]) -> Vec<Finding<'a>> {
-    let is_explained = |row: &Fact| {
-        let mut failures = known
-            .iter()
-            .filter(|it| !it.is_notice && it.class != Class::Name);
-        failures.any(|it| (it.start.plus(-BURST_GAP)..=it.last().plus(BURST_GAP)).contains(&row.at))
+/// Returns whether a `known` failure of a node or of SQL Server at that time explains a row.
+fn is_explained(known: &[Finding<'_>], row: &Fact) -> bool {
+    let mut failures = known
+        .iter()
+        .filter(|it| !it.is_notice && it.class != Class::Name);
+    failures.any(|it| (it.start.plus(-BURST_GAP)..=it.last().plus(BURST_GAP)).contains(&row.at))
+}
+
+/// Returns a finding for each burst of suspensions on a node that no `known` failure explains.
+fn suspended_databases<'a>(logs: &'a Logs, known: &[Finding<'a>]) -> Vec<Finding<'a>> {
+    let newest = logs.facts.iter().rev().filter(|it| is_suspension(it));
+    let has_failure = known.iter().any(|it| it.class.is_failure());
+    let mut rows = Vec::from_iter(newest.take(SEARCH_MAX));
+    rows.retain(|it| !has_failure || !is_explained(known, it));
+    rows.sort_by_key(|it| (&it.node, it.at, it.line));
+    let finding = |rows: &[&'a Fact]| {
+        let first = rows[0];
+        let names = values(rows.iter().copied(), |it| &it.subject).unwrap_or_default();
+        let summary = format!(
+            "The data movement of {names} was suspended{}: {}. That copy falls behind until it is \
+             resumed.",
+            place(first),
+            words(first)
+        );
+        let mut finding = Finding::unknown(rows, Class::Error, summary).check(
+            "Unless someone has suspended it, read the errors before that row in ERRORLOG, and \
+             check the free space of that replica. The primary's log grows meanwhile.",
+        );
+        finding.reason = Some(first);
+        finding
     };
+    let bursts = rows.chunk_by(|a, b| a.node == b.node && b.at <= a.at.plus(BURST_GAP));
+    bursts.map(finding).collect()
+}
+
+/// Returns a finding for each replica whose connection timed out, unless a `known` failure explains
+/// it.
+fn disconnected_replicas<'a>(logs: &'a Logs, known: &[Finding<'a>]) -> Vec<Finding<'a>> {
     let mut by_replica = BTreeMap::<_, Vec<_>>::new();
     for row in logs
         .facts
@@ -101,7 +138,7 @@ fn disconnected_replicas<'a>(logs: &'a Logs, known: &[Finding<'a>]) -> Vec<Findi
         by_replica
             .entry(&row.subject)
             .or_default()
-            .extend(Some(row).filter(|it| !is_explained(it)));
+            .extend(Some(row).filter(|it| !is_explained(known, it)));
     }
     let finding = |mut rows: Vec<&'a Fact>| {
         rows.reverse();
@@ -136,9 +173,12 @@ fn error<'a>(facts: &[&'a Fact]) -> Finding<'a> {
         .map(|it| format!(" about {it}"))
         .unwrap_or_default();
     let node = place(first);
-    let is_notice = facts.iter().all(|it| it.kind == Kind::Harmless);
+    let is_notice = facts
+        .iter()
+        .all(|it| it.kind == Kind::Harmless && !is_critical(it));
     let what = match is_severe(first) {
         _ if is_notice => "A harmless warning",
+        _ if is_critical(first) => "A critical event",
         true => "An error",
         false => "A warning",
     };
@@ -166,7 +206,9 @@ fn of_object<'a>(logs: &'a Logs, facts: &[&'a Fact]) -> Finding<'a> {
         backwards(logs, first.at, first.at.plus(BURST_GAP))
             .any(|it| is_online(it) && it.subject == first.subject)
     };
-    let is_passing = (first.kind == Kind::OtherError || family(first) == "volume") && succeeds();
+    let is_passing = !is_critical(first)
+        && (first.kind == Kind::OtherError || family(first) == "volume")
+        && succeeds();
     if !is_of_online || is_passing {
         let mut finding = error(facts);
         if is_passing {

@@ -9,8 +9,9 @@ use logs::{Kind, Logs, Time};
 use crate::attribution::{self, Candidate};
 use crate::finding::{Finding, sentence};
 use crate::links::{Link, lead};
-use crate::objects::{keeps_name_offline, tells_of_disabled_account};
+use crate::objects::{is_critical, keeps_name_offline, tells_of_disabled_account};
 use crate::replay::Setting;
+use crate::resources::ends_instance;
 use crate::{
     Cause, Certainty, Class, Incident, LoggedOutage, Row, consequences, outages, timeline,
 };
@@ -136,9 +137,9 @@ pub(crate) fn of<'a>(
     let omitted = chains.split_off(limit.min(chains.len())).len();
     let candidates = Vec::from_iter(chains.iter().map(|it| it.candidate(logs)));
     let all = chains.iter().zip(attribution::outages(&candidates));
-    let mut all = Vec::from_iter(all.map(|(it, outages)| (it.harm(), it.incident(logs, outages))));
+    let mut all = Vec::from_iter(all.map(|(it, outages)| (it, it.incident(logs, outages))));
     let has_whole_log = logs.has_whole_log();
-    all.sort_by_cached_key(|(harm, it)| {
+    all.sort_by_cached_key(|(chain, it)| {
         // The failures that have used up a threshold come before it.
         let outages = it.outages.iter().filter(|_| it.class != Class::Threshold);
         let length = |it: &LoggedOutage| outages::milliseconds(&it.periods).unwrap_or(OPEN_OUTAGE);
@@ -148,10 +149,13 @@ pub(crate) fn of<'a>(
             && it.outages.is_empty()
             && !has_whole_log
             && it.timeline.iter().any(|it| it.fact == Kind::NodeRemoved);
+        // Nor does ERRORLOG show what went down with its instance.
+        let has_unseen = has_unseen
+            || it.outages.is_empty() && chain.root.facts.iter().any(|it| ends_instance(logs, it));
         // Without times there is no downtime to compare, so the incident that says more leads.
         let is_vague = it.start.is_none() && it.certainty == Certainty::Unknown && !it.has_reason;
         (
-            *harm,
+            chain.harm(),
             is_vague,
             Reverse(
                 outages
@@ -257,6 +261,7 @@ impl<'a> Chain<'a> {
                 lacks_witness: root.lacks_witness,
             },
             is_mostly_unread: false,
+            is_critical: own.iter().copied().any(is_critical),
             has_disabled_account: own.iter().copied().any(tells_of_disabled_account),
             nodes: root.nodes.iter().map(|it| (*it).to_owned()).collect(),
             objects: self.objects().into_iter().map(str::to_owned).collect(),

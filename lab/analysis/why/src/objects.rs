@@ -180,6 +180,18 @@ pub(crate) fn is_severe(fact: &Fact) -> bool {
         .is_some_and(|it| it.level.is_none_or(|it| it > Level::Warning))
 }
 
+/// Returns whether a row is a critical event.
+pub(crate) fn is_critical(fact: &Fact) -> bool {
+    let level = fact.quote.as_ref().and_then(|it| it.level);
+    level == Some(Level::Critical)
+}
+
+/// Returns whether a row says that the data movement of a database or replica is suspended.
+pub(crate) fn is_suspension(fact: &Fact) -> bool {
+    matches!(fact.kind, Kind::DataMovement | Kind::ReplicaMovement)
+        && fact.detail.as_deref() != Some("resumed")
+}
+
 /// Returns ` on NODE` for the node of a row, if that is known.
 pub(crate) fn place(fact: &Fact) -> String {
     on(fact.node.as_deref())

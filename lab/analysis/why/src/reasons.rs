@@ -7,7 +7,7 @@ use crate::finding::{Facts, Finding, span};
 use crate::objects::{
     Category, backwards, family, forwards, is_online, may_share_node, mentions, resource,
 };
-use crate::resources::{is_device_error, is_witness};
+use crate::resources::{is_device_error, is_witness, went_on_starting};
 use crate::{Cause, Certainty, Class, Status};
 
 /// How far back a reason is searched, in seconds. It exceeds the default PendingTimeout.
@@ -107,6 +107,9 @@ fn is_unknown(fact: &Fact) -> bool {
 
 /// Returns why one of the `errors` before a `failure` is not its cause; `None` if it may be.
 fn acquittal(logs: &Logs, failure: &Fact, errors: &[&Fact], error: &Fact) -> Option<&'static str> {
+    if went_on_starting(logs, error, failure) {
+        return Some("Not the cause, since SQL Server went on starting after it");
+    }
     let quote = error
         .quote
         .as_ref()
@@ -232,6 +235,7 @@ impl<'a> Finding<'a> {
         let mut below = Vec::from_iter(
             history(logs, failure).filter(|it| is_below(logs, failure, it) && !errors.contains(it)),
         );
+        below.retain(|it| !went_on_starting(logs, it, failure));
         below.reverse();
         let first = errors.first().or(below.first()).copied();
         self.quote_errors(logs, first, &errors);

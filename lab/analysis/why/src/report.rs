@@ -229,6 +229,9 @@ pub struct Incident {
     /// Whether no failure was found, in logs of which most rows were not understood.
     #[serde(skip)]
     pub(crate) is_mostly_unread: bool,
+    /// Whether one of its rows is a critical event.
+    #[serde(skip)]
+    pub(crate) is_critical: bool,
     /// Whether one of its rows says that a computer account is disabled.
     #[serde(skip)]
     pub(crate) has_disabled_account: bool,

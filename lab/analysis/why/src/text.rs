@@ -27,7 +27,11 @@ impl Incident {
     #[must_use]
     pub fn heading(&self) -> String {
         let possible = Vec::from_iter(self.possible.iter().map(ToString::to_string));
+        let fact = self.row.as_ref().map(|it| it.fact);
+        let is_suspension = matches!(fact, Some(Kind::DataMovement | Kind::ReplicaMovement));
         let mut heading = match self.certainty {
+            _ if self.class == Class::Error && self.is_critical => "critical event".to_owned(),
+            _ if self.class == Class::Error && is_suspension => "suspended database".to_owned(),
             _ if self.is_mostly_unread && self.has_reason => {
                 "errors that are not understood".into()
             }
@@ -38,18 +42,11 @@ impl Incident {
                 Class::ServiceEnded => "end of the cluster service",
                 Class::Witness => "failed witness",
                 Class::Offline => "orderly stop",
-                Class::Error
-                    if self
-                        .row
-                        .as_ref()
-                        .is_some_and(|it| it.fact == Kind::ReplicaTimeout) =>
-                {
-                    "disconnected replica"
-                }
-                Class::Error if self.row.as_ref().is_some_and(|it| it.fact.is_trouble()) => {
-                    "problem without a failover"
-                }
-                Class::Error => "no outage found, but errors or warnings",
+                Class::Error => match fact {
+                    Some(Kind::ReplicaTimeout) => "disconnected replica",
+                    Some(kind) if kind.is_trouble() => "problem without a failover",
+                    _ => "no outage found, but errors or warnings",
+                },
                 _ => "failed resource",
             }
             .to_owned(),

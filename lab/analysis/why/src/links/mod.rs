@@ -8,7 +8,7 @@ use logs::{Fact, Kind, Logs, Provider, Recurrence};
 use crate::finding::{ABSENCE_MAX, Facts, Finding};
 use crate::objects::{Category, backwards, family, is_online, may_share_node, mentions, resource};
 use crate::reasons::{VAGUE_ERRORS, has_lost_owner, is_below};
-use crate::resources::is_witness;
+use crate::resources::{is_witness, went_on_starting};
 use crate::{Cause, Class};
 
 /// The maximum time between a cause's last row and its consequence, in seconds. It covers the 240 s
@@ -119,6 +119,7 @@ impl<'l, 'a> Link<'l, 'a> {
         let is_local = may_share_node(self.origin, self.row);
         match (self.cause.class, self.effect.class) {
             _ if self.cause.is_notice => false,
+            _ if self.is_passed_by_start() => false,
             (C::Join, C::Join) => is_local && self.is_within(WAIT),
             _ if self.is_of_witness() && !self.is_witness_back() => true,
             (_, C::Threshold) | (C::Threshold | C::Error | C::Join, _) => false,
@@ -165,6 +166,13 @@ impl<'l, 'a> Link<'l, 'a> {
             }
             _ => false,
         }
+    }
+
+    /// Returns whether the effect ends SQL Server, which had gone on starting after the cause.
+    fn is_passed_by_start(&self) -> bool {
+        let last = self.cause.facts.last();
+        self.cause.class != Class::Online
+            && last.is_some_and(|it| went_on_starting(self.logs, it, self.row))
     }
 
     fn is_within(&self, seconds: i64) -> bool {

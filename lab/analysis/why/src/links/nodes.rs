@@ -18,10 +18,13 @@ impl<'a> Link<'_, 'a> {
             .filter(|it| is_role_online(it) && self.effect.is_about(it))
     }
 
-    /// Returns whether the effect's role was online again before the cause began.
+    /// Returns whether the effect's role was online again before the cause began, or was stopped
+    /// before the logs of its nodes broke off.
     pub(super) fn was_over(&self) -> bool {
         let (end, start) = (self.effect.last(), self.cause.start);
-        end < start && self.returns(end, start).next().is_some()
+        let was_stopped =
+            self.effect.class == Class::Offline && self.origin.kind == Kind::ServiceRestarted;
+        end < start && (was_stopped || self.returns(end, start).next().is_some())
     }
 
     fn is_affected(&self, node: Option<&str>) -> bool {

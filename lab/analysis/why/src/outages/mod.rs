@@ -2,6 +2,7 @@
 //! logs.
 
 mod role;
+mod stopped;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -43,12 +44,16 @@ impl LoggedOutage {
     }
 }
 
-/// Returns whether a role changes with the node or the resource host of `root`.
-fn is_taken_along(root: &Finding<'_>, change: &Change<'_>, fact: &Fact) -> bool {
-    let is_of_node = matches!(
+fn is_of_node(root: &Finding<'_>) -> bool {
+    matches!(
         root.class,
         Class::NodeLost | Class::ServiceEnded | Class::Quorum
-    );
+    )
+}
+
+/// Returns whether a role changes with the node or the resource host of `root`.
+fn is_taken_along(root: &Finding<'_>, change: &Change<'_>, fact: &Fact) -> bool {
+    let is_of_node = is_of_node(root);
     match change {
         Change::Starting(_) | Change::Up(_) | Change::Moved => true,
         _ if fact.kind == Kind::HostRestarted => root.class == Class::Deadlock,
@@ -220,10 +225,13 @@ pub(crate) fn of<'a>(
             role.apply(&change, fact);
         }
     }
+    let stopped = is_of_node(root).then(|| stopped::roles(logs, first));
+    let stopped = stopped.unwrap_or_default();
     roles
         .into_iter()
         // Unused disks serve nobody.
         .filter(|(name, _)| ***name != *lab_file::model::core::AVAILABLE_STORAGE)
+        .filter(|(name, _)| !stopped.contains(name))
         .map(|(name, role)| role.outage(name))
         .collect()
 }

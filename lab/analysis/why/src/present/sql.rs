@@ -1,21 +1,19 @@
 //! Finds what the rows of SQL Server leave down at their end.
 
-use logs::{Fact, Kind, Provider};
+use logs::Kind;
 
 use super::logged::Scene;
 use super::{Down, DownKind};
 use crate::Class;
-use crate::objects::on;
+use crate::objects::{is_suspension, on};
+use crate::resources::ends_instance;
 
 impl Scene<'_> {
     /// Returns the instances, databases and replicas of SQL Server that its own rows leave down.
     pub(super) fn sql_server(&self) -> Vec<Down> {
-        let is_fatal =
-            |it: &Fact| it.kind == Kind::OnlineFailed && it.provider() == Provider::SqlServer;
         let instances = self.unanswered(|it| {
             let is_up = it.kind == Kind::SqlReady;
-            (is_up || it.kind == Kind::SqlCrashed || is_fatal(it))
-                .then_some((it.node.as_deref(), is_up))
+            (is_up || ends_instance(self.logs, it)).then_some((it.node.as_deref(), is_up))
         });
         let disconnected = self.unanswered(|it| {
             let is_up = it.kind == Kind::ReplicaConnected;
@@ -70,7 +68,7 @@ impl Scene<'_> {
     /// Returns the databases and whole replicas whose data movement is suspended, on each node.
     fn suspended(&self) -> impl Iterator<Item = Down> {
         let open = self.unanswered(|it| {
-            let is_resumed = it.detail.as_deref() == Some("resumed");
+            let is_resumed = !is_suspension(it);
             let is_movement = matches!(it.kind, Kind::DataMovement | Kind::ReplicaMovement);
             is_movement.then_some(((it.subject.as_deref(), it.node.as_deref()), is_resumed))
         });

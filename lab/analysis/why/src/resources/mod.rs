@@ -18,6 +18,8 @@ use crate::Class;
 use crate::finding::{BURST_GAP, Facts, Finding, limit};
 use crate::objects::{Category, SEARCH_MAX, is_role_online, place, resource};
 
+pub(crate) use sql::{ends_instance, went_on_starting};
+
 /// Errors of Windows that mean that a device is gone or fails.
 const DEVICE_ERRORS: [u32; 5] = [21, 55, 433, 1117, 1167];
 

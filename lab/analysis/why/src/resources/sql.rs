@@ -2,11 +2,11 @@
 //! logs.
 
 use audit::{Fault, ResourceFault};
-use logs::{Fact, Kind, Logs};
+use logs::{Fact, Kind, Logs, Provider};
 
 use super::Burst;
 use crate::finding::{Facts, Finding, values};
-use crate::objects::{backwards, may_share_node};
+use crate::objects::{backwards, forwards, may_share_node};
 use crate::reasons::words;
 use crate::{Cause, Certainty, Class};
 
@@ -124,6 +124,33 @@ pub(super) fn follows_error(logs: &Logs, end: &Fact) -> bool {
         backwards(logs, end.at.plus(-seconds), end.at).filter(|it| it.file == end.file)
     };
     before(300).first_of(Kind::SqlStopping).is_none() && before(5).any(|it| it.kind.is_problem())
+}
+
+/// Returns whether a row of SQL Server says that its instance has failed and ends.
+pub(crate) fn ends_instance(logs: &Logs, fact: &Fact) -> bool {
+    match fact.kind {
+        Kind::SqlCrashed => true,
+        Kind::OnlineFailed => fact.provider() == Provider::SqlServer,
+        Kind::SqlEnded => follows_error(logs, fact),
+        _ => false,
+    }
+}
+
+/// Returns whether SQL Server went on with its start after an `error`, before the row of the `end`
+/// of its instance.
+pub(crate) fn went_on_starting(logs: &Logs, error: &Fact, end: &Fact) -> bool {
+    const PROGRESS: [Kind; 4] = [
+        Kind::SqlStarting,
+        Kind::DatabaseStarting,
+        Kind::DatabaseReady,
+        Kind::SqlReady,
+    ];
+    let is_between = |it: &Fact| it.file == end.file && (error.line..end.line).contains(&it.line);
+    error.file == end.file
+        && ends_instance(logs, end)
+        && forwards(logs, error.at, end.at)
+            .of(&PROGRESS)
+            .any(is_between)
 }
 
 /// Returns whether SQL Server had not finished its start when it wrote a row.
