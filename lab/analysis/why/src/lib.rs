@@ -4,7 +4,8 @@
 //! turn a burst of related rows into a finding, `reasons` adds its first error, and `errors` covers
 //! the errors that remain. `links` then decides which findings follow from an earlier finding;
 //! every other finding is an incident, and gets its `timeline` and its `outages`.
-//! `present` finds what is still down, and `recovery` the commands that bring it back.
+//! `present` finds what is still down, and `recovery` the commands that bring it back, by what the
+//! rows show of each node's database and each replica's writes.
 //! [`Report::replay`] plays those and the incidents in the simulator, and compares the simulated
 //! logs with the real ones.
 //!

@@ -276,7 +276,8 @@ impl Report {
         let (mut incidents, omitted) = incidents::of(logs, findings, INCIDENTS_MAX);
         coverage::admit(logs, &mut incidents);
         let listing = cluster.and_then(|it| it.subject().listing());
-        let mut down = present::of(logs, &incidents, listing);
+        let past = present::Past::of(logs);
+        let mut down = present::of(logs, &past, &incidents, listing);
         // A lab file shows no state, but it has the owners and replicas that the steps need.
         let design = cluster.filter(|_| listing.is_none() && !down.is_empty());
         let design = design.and_then(Simulated::snapshot);
@@ -293,7 +294,7 @@ impl Report {
         }
         notes.extend(unread_dates);
         Self {
-            recovery: Recovery::of(logs, &down, &incidents, listing.or(design)),
+            recovery: Recovery::of(logs, &past, &down, &incidents, cluster),
             down,
             incidents,
             background: logs.background.clone(),

@@ -26,19 +26,27 @@ fn down(kind: DownKind, name: &str, state: &str) -> Down {
     Down::new(kind, Some(name), Evidence::Listing, state)
 }
 
+fn is_meant_to_run(role: &GroupInfo) -> bool {
+    let state = role.properties.get("PersistentState");
+    state.and_then(Value::number).is_none_or(|it| it != 0)
+}
+
+/// Returns whether the listing shows that an administrator has stopped a role.
+pub(super) fn is_stopped(listing: &Snapshot, down: &Down) -> bool {
+    let name = down.name.as_deref().filter(|_| down.kind == DownKind::Role);
+    let role = name.and_then(|it| listing.group(it));
+    role.is_some_and(|it| it.state == GroupState::Offline && !is_meant_to_run(it))
+}
+
 /// Returns whether a role is offline although nobody has stopped it.
 fn is_stranded(listing: &Snapshot, role: &GroupInfo) -> bool {
-    let is_meant_to_run = role
-        .properties
-        .get("PersistentState")
-        .and_then(Value::number);
     let has_owner = || {
         listing
             .members()
             .any(|it| role.owner.as_ref() == Some(&it.name))
     };
     role.state == GroupState::Offline
-        && is_meant_to_run.is_none_or(|it| it != 0)
+        && is_meant_to_run(role)
         && (role.owner.is_some() && !has_owner()
             || !listing
                 .members()

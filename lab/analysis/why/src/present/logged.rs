@@ -5,33 +5,41 @@ use std::collections::{BTreeMap, BTreeSet};
 use lab_file::model::core::CORE_GROUP;
 use logs::{Fact, Kind, Logs, Provider, Time};
 
-use super::membership::{LINGERS, Membership, is_of_member};
-use super::{Down, DownKind, Evidence};
-use crate::finding::{Facts, and};
+use super::membership::{LINGERS, Membership};
+use super::{Down, DownKind, Evidence, Past};
+use crate::finding::Facts;
 use crate::nodes::{is_quorum_loss, subjects};
-use crate::objects::{is_online, is_role_online, stem};
+use crate::objects::{forwards, is_online, is_role_online, stem};
 use crate::resources::{is_sql_server, is_witness};
-use crate::{Cause, Certainty, Class, Incident, LoggedOutage};
+use crate::{Class, Incident, LoggedOutage};
 
 /// Events and extracts need not show a return. What went down longer than this before their end, in
 /// seconds, is taken to be back.
 const REMEMBERED: i64 = 24 * 3_600;
-const NO_QUORUM: &str = "has no quorum, so every role is down";
+/// The state of a node that is no member.
+pub(super) const OUT: &str = "is out of the cluster";
 /// The most nodes that a cluster can have.
-const NODES_MAX: usize = 64;
+pub(super) const NODES_MAX: u8 = 64;
 
 /// The logs with their incidents.
 pub(super) struct Scene<'a> {
-    logs: &'a Logs,
+    pub(super) logs: &'a Logs,
     pub(super) incidents: &'a [Incident],
-    members: &'a Membership<'a>,
+    pub(super) members: &'a Membership<'a>,
+    pub(super) past: &'a Past<'a>,
 }
 
-pub(super) fn of(logs: &Logs, incidents: &[Incident], members: &Membership<'_>) -> Vec<Down> {
+pub(super) fn of(
+    logs: &Logs,
+    incidents: &[Incident],
+    members: &Membership<'_>,
+    past: &Past<'_>,
+) -> Vec<Down> {
     let scene = Scene {
         logs,
         incidents,
         members,
+        past,
     };
     let mut all = scene.nodes();
     let cluster = scene.cluster(&mut all);
@@ -39,8 +47,9 @@ pub(super) fn of(logs: &Logs, incidents: &[Incident], members: &Membership<'_>) 
     let quorum_incident = cluster.as_ref().and_then(|it| it.incident);
     let roles = scene.roles().into_iter();
     all.extend(roles.filter(|it| cluster.is_none() || it.incident != quorum_incident));
+    let witness = scene.witness(cluster.is_none());
     all.extend(cluster);
-    if let Some(witness) = scene.witness() {
+    if let Some(witness) = witness {
         // The core group fails with its witness.
         let is_along = |it: &Down| {
             it.since
@@ -131,12 +140,12 @@ impl<'a> Scene<'a> {
         last.retain(|node, row| !self.members.has_after(*node, row.at));
         let mut last = Vec::from_iter(last);
         last.sort_by_key(|(_, row)| row.at);
-        last.drain(..last.len().saturating_sub(NODES_MAX));
+        last.drain(..last.len().saturating_sub(NODES_MAX.into()));
         last.retain(|(node, row)| !self.has_restarted(*node, row));
         last.sort_by_key(|(node, _)| *node);
         let of_node = |(node, row): (Option<&str>, &Fact)| match self.quarantine(node) {
             Some(row) => self.down(row, DownKind::QuarantinedNode, node, "is quarantined"),
-            None => self.down(row, DownKind::Node, node, "is out of the cluster"),
+            None => self.down(row, DownKind::Node, node, OUT),
         };
         last.into_iter().map(of_node).collect()
     }
@@ -167,56 +176,6 @@ impl<'a> Scene<'a> {
             .of(&[Kind::NodeQuarantined, Kind::JoinRefused]);
         rows.find(is_own)
             .filter(|it| !self.members.has_after(node, it.at))
-    }
-
-    /// Returns the cluster if a node has lost quorum, and none has had it since. Takes the nodes
-    /// that only lack quorum out of `nodes`.
-    fn cluster(&self, nodes: &mut Vec<Down>) -> Option<Down> {
-        let mut losses = BTreeMap::new();
-        for loss in self.logs.facts.iter().filter(|it| is_quorum_loss(it)) {
-            losses.insert(loss.node.as_deref(), loss);
-        }
-        losses.retain(|node, it| !self.members.has_after(*node, it.at));
-        let first = *losses.values().min_by_key(|it| it.at)?;
-        let is_out = |node: Option<&str>| {
-            losses.contains_key(&node) || nodes.iter().any(|it| it.name.as_deref() == node)
-        };
-        // A node that sees the others leave and keeps quorum has nothing more to log.
-        let since = self
-            .logs
-            .between(first.at.plus(-4 * LINGERS), Time(i64::MAX));
-        let mut signs = since
-            .iter()
-            .filter(|it| it.kind == Kind::NodeRemoved || is_of_member(it));
-        let has_joined = self.members.last_join() > Some(first.at);
-        if has_joined || signs.any(|it| it.node.is_some() && !is_out(it.node.as_deref())) {
-            return None;
-        }
-        nodes.retain(|it| !losses.contains_key(&it.name.as_deref()));
-        let is_sure = |it: &Down| {
-            let incident = it.incident.map(|it| &self.incidents[it - 1]);
-            incident.is_some_and(|it| {
-                it.certainty == Certainty::Proven
-                    && matches!(it.cause, Cause::NodeDown | Cause::ClusterServiceStopped)
-            })
-        };
-        let unsure = nodes.iter().filter(|it| !is_sure(it));
-        let state = match and(unsure.filter_map(|it| it.name.as_deref())) {
-            Some(others) => {
-                format!("{NO_QUORUM}, unless {others} kept quorum")
-            }
-            None if nodes.is_empty() && losses.len() == 1 => {
-                format!("{NO_QUORUM}, unless it runs on nodes whose logs are missing")
-            }
-            None => NO_QUORUM.to_owned(),
-        };
-        let mut survivors = Vec::from_iter(losses.values().copied());
-        survivors.sort_by_key(|it| std::cmp::Reverse(it.at));
-        let survivors = survivors.iter().filter_map(|it| it.node.as_deref());
-        Some(Down {
-            survivors: survivors.map(str::to_owned).collect(),
-            ..self.down(first, DownKind::Cluster, None, &state)
-        })
     }
 
     /// Returns the last outage of each role, with the start of its last period and the number of
@@ -321,10 +280,26 @@ impl<'a> Scene<'a> {
         open
     }
 
-    fn witness(&self) -> Option<Down> {
+    /// Returns whether a row says no more than that a node which tried to form the cluster did not
+    /// get the witness: its database is outdated, or another node has the witness.
+    fn is_turned_away(&self, row: &Fact, has_quorum: bool) -> bool {
+        let near = forwards(self.logs, row.at.plus(-LINGERS), row.at.plus(4 * LINGERS));
+        let has_event = |id| {
+            near.clone()
+                .any(|it| it.node == row.node && it.event == Some(id))
+        };
+        let is_out = row
+            .node
+            .as_deref()
+            .is_some_and(|it| self.past.is_out_since(it, row.at));
+        has_event(1561) || is_out && (has_quorum || !has_event(1573))
+    }
+
+    fn witness(&self, has_quorum: bool) -> Option<Down> {
         let open = self.unanswered(|it| match it.kind {
             Kind::WitnessWon => Some(((), true)),
             _ if !is_witness(self.logs, it) => None,
+            Kind::WitnessFailed if self.is_turned_away(it, has_quorum) => None,
             Kind::WitnessFailed | Kind::ResourceFailed | Kind::OnlineFailed => Some(((), false)),
             _ => is_online(it).then_some(((), true)),
         });

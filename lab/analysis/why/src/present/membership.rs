@@ -35,10 +35,16 @@ pub(super) fn is_of_member(fact: &Fact) -> bool {
             && fact.role.as_deref() != Some(CORE_GROUP)
 }
 
+/// Returns whether the writer of a row has found no cluster, and could not form one.
+pub(super) fn fails_to_form(fact: &Fact) -> bool {
+    fact.kind == Kind::JoinFailed && matches!(fact.event, Some(1092 | 1561 | 1573 | 5398))
+}
+
 /// Returns whether the writer of a row is no member after it.
-fn is_exit(fact: &Fact) -> bool {
+pub(crate) fn is_exit(fact: &Fact) -> bool {
     use Kind::{ServiceCrashed, ServiceHalted, ServiceRestarted, ServiceStopped};
     is_quorum_loss(fact)
+        || fails_to_form(fact)
         || [
             ServiceCrashed,
             ServiceHalted,
@@ -105,11 +111,6 @@ impl<'a> Membership<'a> {
         let is_active = |it: &Time| *it > at.plus(LINGERS);
         self.joined.get(&node).is_some_and(|it| *it >= at)
             || self.active.get(&node).is_some_and(is_active)
-    }
-
-    /// Returns when any node last joined.
-    pub(super) fn last_join(&self) -> Option<Time> {
-        self.joined.values().max().copied()
     }
 
     /// Returns when a node last joined.

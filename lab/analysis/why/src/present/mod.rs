@@ -3,6 +3,8 @@
 mod listed;
 mod logged;
 mod membership;
+mod past;
+mod quorum;
 mod sql;
 
 use admin_api::Snapshot;
@@ -14,7 +16,8 @@ use crate::Incident;
 use membership::Membership;
 
 pub(crate) use listed::{failed_resources_of, resources_of};
-pub(crate) use membership::{drained, lost_before};
+pub(crate) use membership::{drained, is_exit, lost_before};
+pub(crate) use past::Past;
 
 /// The kinds of objects that may be down, in the order in which they depend on each other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -76,8 +79,8 @@ pub struct Down {
     /// The resource of a volume or witness, or the node of a replica.
     #[serde(skip)]
     pub(crate) part: Option<String>,
-    /// For the cluster, the nodes that run without quorum. The first was a member last, and so has
-    /// the newest configuration.
+    /// For the cluster, the nodes that run without quorum. The first has the newest database of
+    /// them.
     #[serde(skip)]
     pub(crate) survivors: Vec<String>,
     /// For a suspended replica or database, its replica in the listing.
@@ -168,14 +171,25 @@ impl Down {
 ///
 /// A listing that is known to be no older than the logs overrules them. Any other may be from
 /// before the incident, since a cluster that is down cannot be listed.
-pub(crate) fn of(logs: &Logs, incidents: &[Incident], listing: Option<&Snapshot>) -> Vec<Down> {
+pub(crate) fn of(
+    logs: &Logs,
+    past: &Past<'_>,
+    incidents: &[Incident],
+    listing: Option<&Snapshot>,
+) -> Vec<Down> {
     let members = Membership::until(logs, Time(i64::MAX));
-    let logged = logged::of(logs, incidents, &members);
+    let logged = logged::of(logs, incidents, &members, past);
     let mut all = match listing {
         None => logged,
         Some(listing) => {
             let end = logs.facts.last().map_or(0, |it| it.at.0);
             let is_current = logs.is_gathered || listing.time_ms.cast_signed() >= end.max(1);
+            // The listing of a forced cluster does not show a second one.
+            let is_forced = past
+                .forced()
+                .is_some_and(|(_, node)| listing.members().any(|it| past.name(&it.name) == node));
+            let is_split = is_forced && logs.nodes.iter().any(|it| past.may_be_second(it));
+            let is_current = is_current && !is_split;
             let mut listed = listed::of(listing);
             for down in listed.iter_mut().filter(|_| !is_current) {
                 down.is_disputed = down.has_returned(incidents, &members);
@@ -216,6 +230,7 @@ fn merge(
                 known.since = known.since.or(down.since);
                 known.incident = known.incident.or(down.incident);
             }
+            None if is_current && listed::is_stopped(listing, &down) => {}
             None if !listed::is_up(listing, &down) => all.push(down),
             None if is_current => {}
             None => all.push(Down {

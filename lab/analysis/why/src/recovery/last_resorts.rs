@@ -1,13 +1,13 @@
-//! Chooses the steps for the case that a node or the witness does not come back. Those that can
-//! lose something come last.
+//! Chooses the steps for the case that a node or the witness does not come back, in the order of
+//! what they can lose.
 
-use admin_api::snapshot::GroupInfo;
-use admin_api::{GroupState, NodeState, ReplicaState};
-use audit::{Action, DownObject, NewWitness, Replica};
+use admin_api::NodeState;
+use audit::{Action, DownObject, NewWitness};
 use base::restype::{ResourceKind, Runner};
 use import::kind_of;
 
 use super::Step;
+use super::copies::LostSource;
 use super::plan::{Plan, names, node_name};
 use crate::finding::and;
 use crate::present::resources_of;
@@ -20,30 +20,37 @@ impl<'a> Plan<'a> {
         steps.extend(self.resume_drained());
         steps.extend(roles.clone().filter_map(|it| self.add_owner(it)));
         let quorum = self.force_quorum();
-        let forced = quorum.as_ref().map(|it| it.actions.clone());
+        let groups = self
+            .groups
+            .iter()
+            .filter(|it| self.has_down(&it.resource.group));
+        let mut lossy =
+            Vec::from_iter(groups.flat_map(|it| self.force_failovers(it, quorum.as_ref())));
+        lossy.extend(
+            self.lost_sources
+                .iter()
+                .map(|it| self.turn(it, quorum.as_ref())),
+        );
+        lossy.sort_by_key(|(loss, _)| *loss);
         steps.extend(quorum);
-        // Forced quorum starts no availability group, so then all that ran need a forced failover.
-        let groups = self.listing.into_iter().flat_map(|it| &it.groups);
-        let groups = groups.filter(|group| {
-            forced.is_some() && group.state != GroupState::Offline
-                || roles
-                    .clone()
-                    .any(|it| it.name.as_ref() == Some(&group.name))
-        });
-        steps.extend(groups.filter_map(|it| self.force_failover(it, forced.as_deref())));
+        steps.extend(lossy.into_iter().map(|(_, step)| step));
         steps
     }
 
-    fn is_down(&self, node: &str) -> bool {
+    pub(super) fn is_down(&self, node: &str) -> bool {
         let mut nodes = self
             .of_kind(DownKind::Node)
             .chain(self.of_kind(DownKind::QuarantinedNode));
-        nodes.any(|it| it.name.as_deref() == Some(node))
+        nodes.any(|it| {
+            it.name
+                .as_ref()
+                .is_some_and(|it| it.eq_ignore_ascii_case(node))
+        })
     }
 
     /// Returns the command that resumes a node, if that is listed as paused or was drained, and
     /// adds the reason to the `text` of its step.
-    fn resume(&self, node: &str, text: &mut String) -> Option<Action> {
+    pub(super) fn resume(&self, node: &str, text: &mut String) -> Option<Action> {
         let mut nodes = self.listing.into_iter().flat_map(|it| &it.nodes);
         let is_listed = nodes.any(|it| it.name == node && it.state == NodeState::Paused);
         (is_listed || self.drained.contains(node)).then(|| {
@@ -78,8 +85,12 @@ impl<'a> Plan<'a> {
         Some(Step::new(text, resumes.chain(starts).collect(), restores).into_alternative(None))
     }
 
-    /// Returns the members of the listing that the logs do not leave down.
-    fn running(&self) -> Vec<&'a String> {
+    /// Returns the nodes that wait for quorum, or else the members of the listing that the logs do
+    /// not leave down.
+    pub(super) fn running(&self) -> Vec<&'a String> {
+        if let Some(cluster) = self.of_kind(DownKind::Cluster).next() {
+            return cluster.survivors.iter().collect();
+        }
         self.listing
             .into_iter()
             .flat_map(admin_api::Snapshot::members)
@@ -133,8 +144,11 @@ impl<'a> Plan<'a> {
         let resources = resources_of(listing, role);
         let refusals = |node: &String| resources.clone().filter(|it| !it.allows(node)).count();
         let node = self.running().into_iter().min_by_key(|it| refusals(it))?;
-        // SQL Server sets the owners of its resources itself.
+        let is_replicated =
+            |it: &LostSource| down.target().is_some_and(|own| it.users.contains(&own));
+        // SQL Server sets the owners of its resources itself, and a copy is at its own site only.
         if refusals(node) == 0
+            || self.lost_sources.iter().any(is_replicated)
             || resources
                 .clone()
                 .any(|it| matches!(kind_of(it).runner(), Runner::SqlServer { .. }))
@@ -161,10 +175,16 @@ impl<'a> Plan<'a> {
         let cluster = self.of_kind(DownKind::Cluster).next()?;
         let survivors = cluster.survivors.iter().filter_map(|it| node_name(it));
         let node = survivors.clone().next();
-        let action = node.map_or(
-            Action::Other("Start-ClusterNode -ForceQuorum  # on one node only".to_owned()),
-            |it| Action::ForceQuorum(it.to_owned()),
-        );
+        // A service that waits for votes has to be stopped first.
+        let force = match node {
+            Some(node) => vec![
+                Action::StopNode(node.to_owned()),
+                Action::ForceQuorum(node.to_owned()),
+            ],
+            None => vec![Action::Other(
+                "Stop-ClusterNode; Start-ClusterNode -ForceQuorum  # on one node only".to_owned(),
+            )],
+        };
         let lost =
             names(self.of_kind(DownKind::Node)).unwrap_or_else(|| "the missing nodes".to_owned());
         let mut text = format!(
@@ -172,71 +192,45 @@ impl<'a> Plan<'a> {
             node.unwrap_or("the node that was a member last")
         );
         let others = survivors.skip(1);
-        text.extend(and(others.clone()).map(|it| format!(" Then start {it} as usual.")));
+        text.extend(and(others.clone()).map(|it| format!(" Then start {it} so that it joins.")));
+        text += " Go on if the stop fails because the service does not answer.";
         if self.listing.is_none() {
-            text += " If you have availability groups, they then need a forced failover.";
+            text += " If you have availability groups, they then need a forced failover, best to \
+                     their former primary.";
         }
         let resume = node.and_then(|it| self.resume(it, &mut text));
-        let starts = others.map(|it| Action::StartNode(it.to_owned()));
+        let starts = others.map(|it| Action::JoinNode(it.to_owned()));
+        let newest = self.past.newest();
+        let is_newest = |node: &str| newest.iter().any(|it| it.eq_ignore_ascii_case(node));
+        let newer = and(newest.iter().copied()).filter(|_| !node.is_some_and(is_newest));
+        let newer = newer.map(|it| {
+            format!(" The database on {it} is newer: force quorum there instead if you can.")
+        });
         let risk = format!(
             "Check first that no cluster runs on {lost}, and that none can start there: two \
              clusters can destroy data. Changes of the configuration that this node has missed are \
-             lost. Start the missing nodes later with Start-ClusterNode -PreventQuorum."
+             lost.{} Start the missing nodes later with Start-ClusterNode -PreventQuorum.",
+            newer.unwrap_or_default()
         );
-        let step = Step::new(
-            text,
-            [action].into_iter().chain(resume).chain(starts).collect(),
-            vec![DownObject::Cluster],
-        );
+        let actions = force.into_iter().chain(resume).chain(starts).collect();
+        let mut step = Step::new(text, actions, vec![DownObject::Cluster]);
+        step.doubt = self
+            .has_copies
+            .then_some("the copy does not know the state of replicated disks");
         Some(step.into_alternative(Some(risk)))
     }
 
-    /// Returns the step that makes a replica the primary although it may be behind. It follows the
-    /// commands that force `quorum`, if there are any.
-    fn force_failover(&self, group: &GroupInfo, quorum: Option<&[Action]>) -> Option<Step> {
-        let (listing, role, running) = (self.listing?, group.name.clone(), self.running());
-        let replicas = resources_of(listing, &group.name).find_map(|it| it.replicas.as_ref())?;
-        let candidates = replicas.iter().filter(|it| running.contains(&&it.node));
-        let is_any_lost = replicas.iter().any(|it| !running.contains(&&it.node));
-        let is_primary = |node: &String| Some(node) == group.owner.as_ref();
-        let best = candidates
-            .filter(|it| quorum.is_some() || is_any_lost || !is_primary(&it.node))
-            .min_by_key(|it| {
-                let is_ready = it.state == ReplicaState::Synchronized;
-                (
-                    quorum.is_some() && !is_primary(&it.node),
-                    !is_ready,
-                    !it.synchronous,
-                )
-            })?;
-        let node = &best.node;
-        let replica = Replica::on(listing, node).find(|it| it.role == role)?;
-        let mut text = match quorum {
-            Some(_) => format!(
-                "Only after forcing quorum: {role} stays offline until you force a failover to \
-                 {node}."
-            ),
-            None => format!(
-                "Only if the primary of {role} cannot be started: force a failover to {node}."
-            ),
-        };
-        let risk = format!(
-            "Transactions that {node} has not received are lost. Check first that no other \
-             replica is primary, and read is_failover_ready in \
-             sys.dm_hadr_database_replica_cluster_states on {node}: with 1 nothing is lost. The \
-             other replicas are suspended until you resume them."
-        );
-        let failover = [
-            Action::ForceFailover(replica),
-            Action::StartRole(role.clone()),
-        ];
-        let actions = self
-            .resume(node, &mut text)
-            .into_iter()
-            .chain(failover)
-            .collect();
-        let mut step = Step::new(text, actions, vec![DownObject::Role(role)]);
-        step.prerequisites = quorum.unwrap_or_default().to_vec();
-        Some(step.into_alternative(Some(risk)))
+    /// Lets a step on `node` follow the one that forces `quorum`, if there is one.
+    pub(super) fn follow_forced_quorum(&self, step: &mut Step, node: &str, quorum: Option<&Step>) {
+        let Some(quorum) = quorum else { return };
+        step.prerequisites.clone_from(&quorum.actions);
+        if self
+            .running()
+            .first()
+            .is_some_and(|it| !self.past.sees(it, node))
+        {
+            step.doubt =
+                Some("the nodes that run do not reach each other, unlike those of the copy");
+        }
     }
 }

@@ -1,20 +1,23 @@
 //! The steps that bring back what is down, the safest first, and their trial on a copy of the
 //! cluster. Nothing here changes a real cluster.
 
+mod copies;
+mod failovers;
 mod last_resorts;
 mod plan;
 mod repairs;
+mod replicas;
 mod text;
 
 use std::collections::BTreeSet;
 
-use admin_api::Snapshot;
-use audit::{Action, Attempt, DamagedCopy, DownObject, Progress, Simulated};
+use audit::{Action, Attempt, DamagedCopy, DownObject, GroupHistory, Progress, Simulated, Turn};
 use logs::{Logs, Time};
 use serde::Serialize;
 
 use crate::finding::and;
 use crate::objects::is_clustered_instance;
+use crate::present::Past;
 use crate::{Down, DownKind, Incident, present};
 
 pub use text::Overview;
@@ -56,6 +59,9 @@ pub struct Step {
     /// The objects that it brings back.
     #[serde(skip)]
     restores: Vec<DownObject>,
+    /// Why a copy cannot show whether it works.
+    #[serde(skip)]
+    doubt: Option<&'static str>,
 }
 
 /// The way back from the present state.
@@ -65,6 +71,12 @@ pub struct Recovery {
     pub steps: Vec<Step>,
     /// Whether and how they were tested, as a sentence; empty without steps.
     pub testing: String,
+    /// What the copy has to go through to be like the cluster.
+    #[serde(skip)]
+    histories: Vec<GroupHistory>,
+    /// The replications whose source is lost, each with the roles and volumes that need it.
+    #[serde(skip)]
+    turns: Vec<(Turn, Vec<DownObject>)>,
 }
 
 impl Step {
@@ -79,6 +91,7 @@ impl Step {
             actions,
             prerequisites: Vec::new(),
             restores,
+            doubt: None,
         }
     }
 
@@ -96,8 +109,24 @@ impl Step {
         self
     }
 
-    /// Plays the step, unless the copy does not have its objects down.
-    fn play(&mut self, copy: &DamagedCopy<'_>, attempt: &mut Attempt<'_, '_>) {
+    /// Plays the step. It stays untested unless the copy has its objects down, and in their real
+    /// state. Of the objects that are `unreplicated`, the copy lacks the replication.
+    fn play(
+        &mut self,
+        copy: &DamagedCopy<'_>,
+        attempt: &mut Attempt<'_, '_>,
+        unreplicated: &[&DownObject],
+    ) {
+        let lacks_history =
+            |it: &DownObject| matches!(it, DownObject::Role(role) if copy.lacks_history(role));
+        let needs_copy = |it: &DownObject| unreplicated.contains(&it);
+        let doubt = match () {
+            () if self.restores.iter().any(needs_copy) => Some("the copy lacks the replication"),
+            () if self.restores.iter().any(lacks_history) => {
+                Some("the copy does not know which replica was the primary")
+            }
+            () => self.doubt,
+        };
         let mut refusal = None;
         let prerequisites = self.prerequisites.iter().filter(|_| !copy.has_quorum());
         for action in prerequisites.chain(&self.actions) {
@@ -110,6 +139,7 @@ impl Step {
             self.remark
                 .get_or_insert("the copy does not reproduce that state".to_owned());
         }
+        self.remark = doubt.map(str::to_owned).or(self.remark.take());
         let down = attempt.wait_for(&self.restores);
         match and(down.iter().map(String::as_str)) {
             _ if self.remark.is_some() => {}
@@ -126,25 +156,38 @@ impl Step {
 impl Recovery {
     pub(crate) fn of(
         logs: &Logs,
+        past: &Past<'_>,
         down: &[Down],
         incidents: &[Incident],
-        listing: Option<&Snapshot>,
+        cluster: Option<&Simulated>,
     ) -> Self {
+        if down.is_empty() {
+            return Self::default();
+        }
+        let listed = cluster.and_then(|it| it.subject().listing());
+        let listing = listed.or_else(|| cluster?.snapshot());
         let has_clustered_instance = down.iter().any(|it| it.kind == DownKind::SqlInstance)
             && logs.facts.iter().any(|it| is_clustered_instance(logs, it));
         // A gathered listing says which nodes are paused.
-        let drained = match down.is_empty() || logs.is_gathered && listing.is_some() {
+        let drained = match logs.is_gathered && listing.is_some() {
             true => BTreeSet::new(),
             false => present::drained(logs, Time(i64::MAX)),
         };
-        let steps = plan::Plan {
+        let mut plan = plan::Plan {
             down,
             incidents,
             listing,
+            is_listed: listed.is_some(),
+            past,
+            groups: Vec::new(),
+            lost_sources: Vec::new(),
+            has_copies: false,
             has_clustered_instance,
             drained,
-        }
-        .steps();
+        };
+        plan.groups = plan.availability_groups(logs);
+        plan.find_lost_sources(logs, cluster);
+        let steps = plan.steps();
         let testing = match listing {
             _ if steps.is_empty() => "",
             Some(_) => "These steps are untested.",
@@ -156,6 +199,16 @@ impl Recovery {
         Self {
             steps,
             testing: testing.to_owned(),
+            histories: plan
+                .groups
+                .iter()
+                .filter_map(replicas::Replicas::history)
+                .collect(),
+            turns: plan
+                .lost_sources
+                .into_iter()
+                .map(|it| (it.turn, it.users))
+                .collect(),
         }
     }
 
@@ -173,19 +226,21 @@ impl Recovery {
         let copy = match DamagedCopy::of(
             cluster,
             &Vec::from_iter(down.iter().filter_map(Down::target)),
-            &[],
+            &self.histories,
             self.steps.iter().flat_map(|it| &it.actions),
         ) {
             Ok(copy) => copy,
             Err(why) => return self.testing = format!("These steps are untested: {why}."),
         };
+        let unplayable = self.turns.iter().filter(|(turn, _)| !copy.can_turn(turn));
+        let unreplicated = Vec::from_iter(unplayable.flat_map(|(_, users)| users));
         let mut attempt = copy.attempt();
         for (index, step) in self.steps.iter_mut().enumerate() {
             progress("playing the way back", index, count);
             match step.is_alternative {
                 _ if step.trial == Trial::Outside => {}
-                true => step.play(&copy, &mut copy.attempt()),
-                false => step.play(&copy, &mut attempt),
+                true => step.play(&copy, &mut copy.attempt(), &unreplicated),
+                false => step.play(&copy, &mut attempt, &unreplicated),
             }
         }
         let testing = "These steps were played on a copy of the cluster. The copy takes the cause \

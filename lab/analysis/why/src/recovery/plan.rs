@@ -2,12 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use admin_api::{NodeState, Snapshot};
+use admin_api::{NodeState, Snapshot, Value};
 use audit::{Action, DownObject, powershell_string};
 
 use super::Step;
+use super::copies::LostSource;
+use super::replicas::Replicas;
 use crate::finding::and;
-use crate::present::resources_of;
+use crate::present::{Past, resources_of};
 use crate::{Cause, Class, Down, DownKind, Evidence, Incident};
 
 /// What is known of the cluster.
@@ -15,6 +17,14 @@ pub(super) struct Plan<'a> {
     pub(super) down: &'a [Down],
     pub(super) incidents: &'a [Incident],
     pub(super) listing: Option<&'a Snapshot>,
+    /// Whether that is a listing, and not the design of a lab file.
+    pub(super) is_listed: bool,
+    pub(super) past: &'a Past<'a>,
+    /// The availability groups that are down, or will be once the nodes are back.
+    pub(super) groups: Vec<Replicas<'a>>,
+    /// Whether the cluster has replicated disks, or may have.
+    pub(super) has_copies: bool,
+    pub(super) lost_sources: Vec<LostSource>,
     /// The nodes that the logs show drained, and without a role since.
     pub(super) drained: BTreeSet<&'a str>,
     /// Whether the logs have the resource of a failover cluster instance of SQL Server.
@@ -44,7 +54,11 @@ impl<'a> Plan<'a> {
                 .into_iter()
                 .filter_map(|it| self.start_roles(it)),
         );
-        steps.extend(self.of_kind(DownKind::SuspendedReplica).map(resume));
+        steps.extend(self.groups.iter().filter_map(|it| self.end_forced_wait(it)));
+        steps.extend(
+            self.of_kind(DownKind::SuspendedReplica)
+                .filter_map(|it| self.resume_replica(it)),
+        );
         steps.extend(self.last_resorts());
         steps
     }
@@ -84,15 +98,17 @@ impl<'a> Plan<'a> {
             .map(|it| Some(it.as_str()));
         let all = nodes.clone().map(|it| it.name.as_deref()).chain(survivors);
         let all = Vec::from_iter(all.map(|it| it.and_then(node_name)));
-        let mut actions = Vec::from_iter(
-            all.iter()
-                .flatten()
-                .map(|it| Action::StartNode((*it).to_owned())),
-        );
-        if all.contains(&None) || cluster.is_some() && actions.is_empty() {
-            actions.push(Action::Other(
-                "Start-ClusterNode  # on each node that is down".to_owned(),
-            ));
+        let risk = self.second_cluster();
+        let (start, switch): (fn(String) -> Action, _) = match risk.is_some() && cluster.is_none() {
+            true => (Action::JoinNode, " -PreventQuorum"),
+            false => (Action::StartNode, ""),
+        };
+        let mut actions = Vec::from_iter(all.iter().flatten().map(|it| start((*it).to_owned())));
+        let lacks_nodes = nodes.clone().next().is_none()
+            && self.listing.is_none_or(|it| it.nodes.len() > all.len());
+        if all.contains(&None) || cluster.is_some() && lacks_nodes {
+            let line = format!("Start-ClusterNode{switch}  # on each node that is down");
+            actions.push(Action::Other(line));
         }
         actions.first()?;
         let was_stopped = |it: &Down| {
@@ -112,8 +128,60 @@ impl<'a> Plan<'a> {
             " It may have ended on the other nodes too. With enough votes the cluster forms, and \
              starts its roles by itself."
         }));
+        text.extend(cluster.and_then(|_| self.newest_database()));
         let restores = nodes.chain(cluster).filter_map(Down::target).collect();
-        Some(Step::new(text, actions, restores))
+        Some(Step {
+            risk,
+            doubt: self
+                .unseen_force()
+                .filter(|_| cluster.is_some() && !self.groups.is_empty()),
+            ..Step::new(text, actions, restores)
+        })
+    }
+
+    /// Returns a sentence on where the newest cluster database is, if the logs show that.
+    fn newest_database(&self) -> Option<String> {
+        let newest = and(self.past.newest())?;
+        let nodes = self
+            .of_kind(DownKind::Node)
+            .filter_map(|it| it.name.as_deref());
+        Some(match and(nodes.filter(|it| !self.past.has_log(it))) {
+            Some(unlogged) => format!(
+                " The newest cluster database in these logs is on {newest}; that of {unlogged} may \
+                 be newer."
+            ),
+            None => format!(" The newest cluster database is on {newest}."),
+        })
+    }
+
+    /// Returns whether the listing shows that the cluster runs on forced quorum.
+    pub(super) fn is_forced_now(&self) -> bool {
+        let flag = self
+            .listing
+            .and_then(|it| it.cluster.properties.get("FixQuorum"));
+        flag.and_then(Value::number) == Some(1)
+    }
+
+    /// Returns the warning for nodes that may not know that quorum was forced.
+    pub(super) fn second_cluster(&self) -> Option<String> {
+        let nodes = self
+            .of_kind(DownKind::Node)
+            .filter_map(|it| it.name.as_deref());
+        let mut nodes = nodes.chain(self.running().into_iter().map(String::as_str));
+        let forced = self.past.forced();
+        let forced =
+            forced.filter(|(start, _)| nodes.any(|it| self.past.version(it).0 < Some(*start)));
+        let place = match forced {
+            Some((start, node)) => format!(" on {node} at {}", start.at),
+            None => self.is_forced_now().then(String::new)?,
+        };
+        Some(format!(
+            "Quorum was forced{place}. Nodes that were not part of that may still run a second \
+             cluster, or form one when they start: two clusters can destroy data. Keep clients \
+             away from them, and connect the network before you turn a node on. When the two \
+             meet, the forced one counts, and the roles of the other stop; run `why` \
+             again then."
+        ))
     }
 
     pub(super) fn clear_quarantines(&self) -> Option<Step> {
@@ -170,13 +238,8 @@ impl<'a> Plan<'a> {
         let roles = self
             .of_kind(DownKind::Role)
             .chain(self.of_kind(DownKind::Resource));
-        let roles = roles.filter(|it| was_stopped(it) == were_stopped);
+        let roles = roles.filter(|it| was_stopped(it) == were_stopped && !self.awaits_failover(it));
         let restores = Vec::from_iter(roles.clone().filter_map(Down::target));
-        let start = |it: &DownObject| match it {
-            DownObject::Role(role) => Some(Action::StartRole(role.clone())),
-            DownObject::Resource(name) => Some(Action::StartResource(name.clone())),
-            _ => None,
-        };
         let mut paused = Vec::from_iter(roles.clone().filter_map(|it| self.paused_owner(it)));
         paused.sort();
         paused.dedup();
@@ -191,12 +254,42 @@ impl<'a> Plan<'a> {
             were_stopped
                 .then_some(" Skip this if it was stopped on purpose: no row shows a failure."),
         );
+        if self.listing.is_none() && self.past.forced().is_some() {
+            text += " Quorum was forced, so an availability group needs a forced failover instead, \
+                     best to its former primary; with the cluster's listing, `why` names that.";
+        }
         let resumes = paused.into_iter().map(|it| Action::ResumeNode(it.clone()));
-        Some(Step::new(
-            text,
-            resumes.chain(restores.iter().filter_map(start)).collect(),
-            restores,
-        ))
+        // A role that has used up its failovers does not find back to its source by itself.
+        let moves = self.lost_sources.iter().flat_map(|lost| {
+            let users = lost.users.iter().filter(|it| restores.contains(it));
+            users.filter_map(|it| it.move_to(lost.turn.old_node.as_ref()?))
+        });
+        let starts = restores.iter().filter_map(DownObject::start);
+        let actions = resumes.chain(moves).chain(starts).collect();
+        let is_group =
+            |it: &Replicas<'_>| restores.contains(&DownObject::Role(it.resource.group.clone()));
+        Some(Step {
+            doubt: self
+                .unseen_force()
+                .filter(|_| self.groups.iter().any(is_group)),
+            ..Step::new(text, actions, restores)
+        })
+    }
+
+    /// Returns why the copy cannot show that an availability group starts without a forced
+    /// failover.
+    fn unseen_force(&self) -> Option<&'static str> {
+        let mut nodes = self.of_kind(DownKind::Node);
+        let is_unlogged = nodes.any(|it| it.name.as_ref().is_none_or(|it| !self.past.has_log(it)));
+        is_unlogged.then_some("quorum may have been forced on a node whose cluster log is missing")
+    }
+
+    /// Returns the step for a suspended replica, unless a forced failover of its group is still to
+    /// come. That may go to this replica, and suspends all others.
+    fn resume_replica(&self, down: &Down) -> Option<Step> {
+        let role = down.replica.as_ref().map(|it| &it.role);
+        let mut forced = self.groups.iter().filter(|it| it.is_forced_since);
+        (!forced.any(|it| Some(&it.resource.group) == role)).then(|| resume(down))
     }
 
     /// Returns a paused node that may own a role, if no node that is up may.

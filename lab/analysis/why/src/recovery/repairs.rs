@@ -7,6 +7,7 @@ use base::restype::ResourceKind;
 use import::kind_of;
 
 use super::Step;
+use super::copies::LostSource;
 use super::plan::{Plan, names};
 use crate::finding::and;
 use crate::objects::ACCOUNT_DISABLED;
@@ -78,6 +79,9 @@ impl<'a> Plan<'a> {
     fn lack(&self, down: &'a Down) -> Option<Lack> {
         let incident = self.incident(down);
         let has_failed = |kind| !self.failed(down, kind).is_empty();
+        let is_with_site = |lost: &LostSource| {
+            lost.is_site_down && down.target().is_some_and(|it| lost.users.contains(&it))
+        };
         Some(match incident.map(|it| (it.class, it.cause)) {
             _ if !matches!(
                 down.kind,
@@ -86,9 +90,12 @@ impl<'a> Plan<'a> {
             {
                 return None;
             }
+            _ if self.lost_sources.iter().any(is_with_site) => return None,
             _ if down.kind == DownKind::Volume || has_failed(ResourceKind::PhysicalDisk) => {
                 Lack::Storage
             }
+            // The step of its forced failover gives the reason.
+            _ if self.awaits_failover(down) => return None,
             _ if has_failed(ResourceKind::NetworkName) && self.kerberos_status(down).is_some() => {
                 Lack::Account
             }

@@ -9,7 +9,7 @@ use super::labs::{files_of, logs_of_session};
 use super::replays::replayed;
 use super::rows::report;
 
-fn listing(mut session: sim::Session) -> Option<Vec<u8>> {
+pub(super) fn listing(mut session: sim::Session) -> Option<Vec<u8>> {
     let inquiry = session.inquire().ok()?;
     session.run_until(Duration::from_secs(30), |it| {
         it.learned(&inquiry, true).is_some()
@@ -18,7 +18,7 @@ fn listing(mut session: sim::Session) -> Option<Vec<u8>> {
 }
 
 /// Explains the logs and the listing of a broken lab. If that has no quorum, the listing is older.
-fn explain(checked: lab_file::Checked) -> Report {
+pub(super) fn explain(checked: lab_file::Checked) -> Report {
     let mut lab = checked.lab.unwrap();
     if let Some(ticket) = lab.ticket.take() {
         lab.scenario = ticket.setup;
@@ -41,7 +41,7 @@ fn of_two_nodes_with_a_share(first: &str, second: &str) -> Report {
 }
 
 /// Returns the commands of each step that is no mere look, with what came of it.
-fn steps(report: &Report) -> Vec<(String, Trial)> {
+pub(super) fn steps(report: &Report) -> Vec<(String, Trial)> {
     let steps = report
         .recovery
         .steps
@@ -80,7 +80,8 @@ const TICKETS: &[(u8, &[(&str, Trial)])] = &[
         ("Start-ClusterResource -Name 'Cluster Name'", Trial::Worked)]),
     (12, &[("Start-ClusterNode -Name 'n1'; Start-ClusterNode -Name 'n2'; Start-ClusterNode -Name \
      'n3'",
-        Trial::Worked), ("Start-ClusterNode -Name 'n3' -ForceQuorum", Trial::Worked)]),
+        Trial::Worked),
+        ("Stop-ClusterNode -Name 'n3'; Start-ClusterNode -Name 'n3' -ForceQuorum", Trial::Worked)]),
     (13, &[("Start-ClusterNode -Name 'n2'", Trial::Worked)]),
 ];
 
@@ -162,7 +163,7 @@ fn lost_quorum_leads_with_both_missing_votes_and_forcing_it_comes_last() {
     let steps = steps(&report);
     assert_eq!(
         steps.last().unwrap().0,
-        "Start-ClusterNode -Name 'n1' -ForceQuorum"
+        "Stop-ClusterNode -Name 'n1'; Start-ClusterNode -Name 'n1' -ForceQuorum"
     );
     assert!(
         steps.iter().all(|it| it.1 == Trial::Untested)
@@ -206,7 +207,8 @@ fn quorum_is_forced_on_the_node_that_was_a_member_last() {
     let report = report(&[QUORUM, &QUORUM.replace("920 n1", "990 n3")]);
     assert_eq!(
         steps(&report).last().unwrap().0,
-        "Start-ClusterNode -Name 'n3' -ForceQuorum; Start-ClusterNode -Name 'n1'"
+        "Stop-ClusterNode -Name 'n3'; Start-ClusterNode -Name 'n3' -ForceQuorum; \
+         Start-ClusterNode -Name 'n1' -PreventQuorum"
     );
 }
 
@@ -284,7 +286,7 @@ pub(super) fn fixture(name: &str) -> String {
 }
 
 /// Explains a listing of the fixtures after these replacements, together with some rows.
-fn explain_listing(name: &str, edits: &[(&str, &str)], rows: &str) -> Report {
+pub(super) fn explain_listing(name: &str, edits: &[(&str, &str)], rows: &str) -> Report {
     let mut text = fixture(name);
     for (old, new) in edits {
         assert!(text.contains(old), "{old}");
@@ -453,7 +455,7 @@ scenario: [{ run: 2m }, { fault: { node: LOST, do: power-off }, run: 5m }]"
         let [.., quorum, failover] = &report.recovery.steps[..] else {
             panic!("{report}")
         };
-        assert!(quorum.commands[0].ends_with(&format!("'{survivor}' -ForceQuorum")));
+        assert!(quorum.commands[1].ends_with(&format!("'{survivor}' -ForceQuorum")));
         let stranded = (survivor == "n3").then_some("tool stayed down");
         assert_eq!(quorum.remark.as_deref(), stranded, "{report}");
         assert!(failover.commands[0].contains(survivor), "{report}");
