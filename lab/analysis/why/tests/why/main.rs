@@ -13,14 +13,18 @@ macro_rules! lab_of {
 }
 
 mod aftermath;
+mod broken;
+mod commands;
 mod damaged;
 mod downtime;
 mod labs;
+mod last_resorts;
 mod mixed;
 mod outages;
 mod pasted;
 mod present;
 mod reasons;
+mod reassurance;
 mod recovery;
 mod replays;
 mod returns;
@@ -28,6 +32,7 @@ mod rows;
 mod saved;
 mod several;
 mod unknown;
+mod way_back;
 
 use std::io::Cursor;
 
