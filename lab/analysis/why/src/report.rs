@@ -282,6 +282,9 @@ impl Report {
         let design = cluster.filter(|_| listing.is_none() && !down.is_empty());
         let design = design.and_then(Simulated::snapshot);
         design.inspect(|it| present::identify(it, &mut down));
+        if let Some(listing) = listing.or(design) {
+            present::add_ownerless(logs, listing, &mut down);
+        }
         let omitted = omitted + skipped + skipped_errors + skipped_nodes;
         let mut notes = logs.notes.clone();
         notes.extend((omitted > 0).then(|| {

@@ -1,5 +1,7 @@
 //! Finds what is down in the listing of a cluster.
 
+use std::collections::BTreeMap;
+
 use admin_api::snapshot::{GroupInfo, ResourceInfo};
 use admin_api::{GroupState, NodeState, ReplicaState, ResourceState, Snapshot, Value};
 use audit::Replica;
@@ -7,6 +9,7 @@ use logs::{Logs, Time};
 
 use super::{Down, DownKind, Evidence};
 use crate::finding::and;
+use crate::objects::is_online;
 
 pub(crate) fn resources_of<'s>(
     listing: &'s Snapshot,
@@ -116,6 +119,46 @@ pub(super) fn of(listing: &Snapshot) -> Vec<Down> {
         }
     }
     all
+}
+
+/// Adds the roles that ran when the cluster was listed, and whose possible owners are all `down`
+/// now. No node logs that it cannot take such a role.
+pub(crate) fn add_ownerless(logs: &Logs, listing: &Snapshot, down: &mut Vec<Down>) {
+    let has = |kinds: &[DownKind], name: &str| {
+        let mut all = down.iter().filter(|it| kinds.contains(&it.kind));
+        all.any(|it| it.name.as_ref().is_some_and(|it| is(it, name)))
+    };
+    let is_lost = |node: &str| has(&[DownKind::Node, DownKind::QuarantinedNode], node);
+    let nodes = listing.nodes.iter().filter(|it| !is_lost(&it.name));
+    if down.iter().any(|it| it.kind == DownKind::Cluster) || nodes.clone().next().is_none() {
+        return;
+    }
+    // The owners may have changed since the listing.
+    let online = logs.facts.iter().filter(|it| is_online(it));
+    let hosts =
+        BTreeMap::from_iter(online.filter_map(|it| it.role.as_deref().zip(it.node.as_deref())));
+    let roles = listing.groups.iter().filter(|role| {
+        let resources = resources_of(listing, &role.name);
+        role.state == GroupState::Online
+            && !role.core
+            && !nodes
+                .clone()
+                .any(|node| resources.clone().all(|it| it.allows(&node.name)))
+            && !resources.clone().any(|it| it.shared_volume)
+            && hosts.get(role.name.as_str()).is_none_or(|it| is_lost(it))
+            && !has(&[DownKind::Role], &role.name)
+    });
+    let roles = Vec::from_iter(roles.map(|it| Down {
+        is_disputed: true,
+        ..Down::new(
+            DownKind::Role,
+            Some(&it.name),
+            Evidence::Extract,
+            "has no node to run on",
+        )
+    }));
+    down.extend(roles);
+    down.sort_by_key(|it| it.kind);
 }
 
 fn is(name: &str, other: &str) -> bool {

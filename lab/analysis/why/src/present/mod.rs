@@ -15,7 +15,7 @@ use serde::Serialize;
 use crate::Incident;
 use membership::Membership;
 
-pub(crate) use listed::{failed_resources_of, resources_of};
+pub(crate) use listed::{add_ownerless, failed_resources_of, resources_of};
 pub(crate) use membership::{drained, is_exit, lost_before};
 pub(crate) use past::Past;
 

@@ -12,7 +12,7 @@ use super::{Down, DownKind};
 use crate::finding::{Facts, and};
 use crate::nodes::is_quorum_loss;
 use crate::objects::member_numbers;
-use crate::{Cause, Certainty};
+use crate::{Cause, Certainty, Class};
 
 const NO_QUORUM: &str = "has no quorum, so every role is down";
 /// A node that waits for votes keeps trying. It has ended if its log stops this many seconds before
@@ -223,9 +223,13 @@ impl<'a> Scene<'a> {
             let name = numbered(self.logs, number);
             let mut known = nodes.iter().filter_map(|it| it.name.as_deref());
             if is_absent(&name) && !known.any(|it| self.past.name(it) == name) {
+                let down = self.down(row, DownKind::Node, Some(&name), OUT);
+                // The row is not about this node, and may belong to any incident.
+                let is_loss = |number: &usize| self.incidents[number - 1].class == Class::NodeLost;
                 nodes.push(Down {
                     since: None,
-                    ..self.down(row, DownKind::Node, Some(&name), OUT)
+                    incident: down.incident.filter(is_loss),
+                    ..down
                 });
             }
         }

@@ -349,6 +349,9 @@ impl<'a> Plan<'a> {
             .chain(moves)
             .chain(starts);
         let mut step = Step::new(text, actions.collect(), lost.users.clone());
+        step.doubt = self
+            .second_cluster()
+            .and(Some("a second cluster may still use the source"));
         self.follow_forced_quorum(&mut step, node, quorum);
         (lost.loss, step.into_alternative(Some(risk)))
     }

@@ -120,9 +120,14 @@ impl Step {
         let lacks_history =
             |it: &DownObject| matches!(it, DownObject::Role(role) if copy.lacks_history(role));
         let needs_copy = |it: &DownObject| unreplicated.contains(&it);
+        // A forced failover takes a replica in any state.
+        let is_forced = self
+            .actions
+            .iter()
+            .any(|it| matches!(it, Action::ForceFailover(_)));
         let doubt = match () {
             () if self.restores.iter().any(needs_copy) => Some("the copy lacks the replication"),
-            () if self.restores.iter().any(lacks_history) => {
+            () if !is_forced && self.restores.iter().any(lacks_history) => {
                 Some("the copy does not know which replica was the primary")
             }
             () => self.doubt,

@@ -397,6 +397,15 @@ impl Broken {
         serving::group(world, world.plan.names.group(role).unwrap()).is_ok()
     }
 
+    /// Returns whether a role is down, and not just waiting for its start in a new cluster.
+    pub(super) fn stays_down(&self, role: &str) -> bool {
+        !self.serves(role) && {
+            let mut later = self.clone();
+            later.run(180);
+            !later.serves(role)
+        }
+    }
+
     pub(super) fn group(&self) -> Option<&AvailabilityGroup> {
         let mut all = self
             .session

@@ -181,3 +181,23 @@ fn a_replication_is_not_turned_while_a_node_of_its_source_runs() {
         assert!(!text.contains("Set-SRPartnership"), "{text}");
     }
 }
+
+#[test]
+fn a_group_whose_only_owner_is_lost_is_down_although_no_log_names_it() {
+    let lab = GROUP.replace("STEPS", "{ fault: { node: n1, do: power-off }, run: 5m }");
+    let lab = lab.replace(
+        "n2: { commit: synchronous",
+        "n2: { failover: manual, commit: synchronous",
+    );
+    let mut files = files_of(&lab, 1);
+    files.retain(|(name, _)| !name.starts_with("n1"));
+    files.push(("ag.lab.yaml".to_owned(), lab.into_bytes()));
+    let report = replayed(&files);
+    let names = Vec::from_iter(report.down.iter().filter_map(|it| it.name.as_deref()));
+    assert_eq!(names, ["n1", "orders"], "{report}");
+    assert_eq!(
+        failovers(&report),
+        [("n2", true, Trial::Worked)],
+        "{report}"
+    );
+}

@@ -111,7 +111,7 @@ impl Case<'_> {
                 let down = lab
                     .roles
                     .iter()
-                    .filter(|it| !lab.serves(it) && !roles.contains(**it));
+                    .filter(|it| !roles.contains(**it) && lab.stays_down(it));
                 let unnamed = out.map(String::as_str).chain(down.copied());
                 wrong.extend(unnamed.map(|it| format!("{it} is not named")));
                 // Each of two clusters rightly misses the nodes and roles of the other.
