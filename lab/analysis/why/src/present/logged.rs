@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use lab_file::model::core::CORE_GROUP;
+use lab_file::model::core::{AVAILABLE_STORAGE, CORE_GROUP};
 use logs::{Fact, Kind, Logs, Provider, Time};
 
 use super::membership::{LINGERS, Membership};
@@ -47,6 +47,9 @@ pub(super) fn of(
     let quorum_incident = cluster.as_ref().and_then(|it| it.incident);
     let roles = scene.roles().into_iter();
     all.extend(roles.filter(|it| cluster.is_none() || it.incident != quorum_incident));
+    if cluster.is_none() {
+        scene.add_left_behind(&mut all);
+    }
     let witness = scene.witness(cluster.is_none());
     all.extend(cluster);
     if let Some(witness) = witness {
@@ -257,6 +260,38 @@ impl<'a> Scene<'a> {
             }
         };
         open.map(down).collect()
+    }
+
+    /// Adds the roles whose last row has them online on a node that is down, or has lost its power
+    /// since. No row stops such a role if the whole cluster went down with it.
+    fn add_left_behind(&self, all: &mut Vec<Down>) {
+        let has = |kind, name: &str| {
+            all.iter()
+                .any(|it| it.kind == kind && it.name.as_deref() == Some(name))
+        };
+        // A node without a log may have taken the role.
+        let is_seen = |node: &str| has(DownKind::Node, node) || self.past.has_log(node);
+        if !self.logs.has_whole_log() || !self.logs.numbered.values().all(|it| is_seen(it)) {
+            return;
+        }
+        let states = self
+            .logs
+            .facts
+            .iter()
+            .of(&[Kind::RoleState, Kind::ResourceState]);
+        let states = states.filter(|it| it.kind == Kind::RoleState || !is_online(it));
+        let last = BTreeMap::from_iter(states.filter_map(|it| Some((it.role.as_deref()?, it))));
+        let left = last.into_iter().filter(|(role, row)| {
+            let is_gone =
+                |node: &str| has(DownKind::Node, node) || self.past.last_boot(node) > Some(row.at);
+            is_role_online(row)
+                && row.node.as_deref().is_some_and(is_gone)
+                && ![CORE_GROUP, AVAILABLE_STORAGE].contains(role)
+                && !has(DownKind::Role, role)
+        });
+        let down = |(role, _)| Down::new(DownKind::Role, Some(role), Evidence::WholeLog, "is down");
+        let left = Vec::from_iter(left.map(down));
+        all.extend(left);
     }
 
     /// Returns the first row of the failures that no row of a return follows, for each name.

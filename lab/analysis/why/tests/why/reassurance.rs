@@ -72,6 +72,27 @@ fn a_node_that_stays_off_after_a_power_cut_is_down_although_no_row_removes_it() 
 }
 
 #[test]
+fn a_role_that_does_not_return_with_the_cluster_is_down() {
+    let lab = lab_of!(
+        "n[1-3]",
+        "  roles:
+    shop:
+      owners: { possible: [n3] }
+      resources: { app: { type: Generic Application, command: shop.exe } }
+scenario:
+  - { run: 2m }
+  - { fault: { node: all, do: power-off }, run: 2m }
+  - { fault: { node: [n1, n2], do: power-on }, run: 9m }"
+    );
+    let report = report_of_files(&files_of(lab, 1));
+    assert_eq!(
+        down(&report),
+        [(DownKind::Node, "n3"), (DownKind::Role, "shop")],
+        "{report}"
+    );
+}
+
+#[test]
 fn an_event_of_a_node_that_cannot_form_shows_the_cluster_down_unless_a_cluster_answers() {
     const OUTDATED: &str = "90 n1 FailoverClustering 5398 The service did not start";
     const REFUSED: &str = "80 n1 FailoverClustering 1570 Node 'n1' failed to authenticate";
