@@ -262,8 +262,8 @@ impl<'a> Scene<'a> {
         open.map(down).collect()
     }
 
-    /// Adds the roles whose last row has them online on a node that is down, or has lost its power
-    /// since. No row stops such a role if the whole cluster went down with it.
+    /// Adds the roles that have not returned with a cluster that formed anew: their last row has
+    /// them failed, or online on a node that is down or has lost its power since.
     fn add_left_behind(&self, all: &mut Vec<Down>) {
         let has = |kind, name: &str| {
             all.iter()
@@ -274,20 +274,22 @@ impl<'a> Scene<'a> {
         if !self.logs.has_whole_log() || !self.logs.numbered.values().all(|it| is_seen(it)) {
             return;
         }
-        let states = self
-            .logs
-            .facts
-            .iter()
-            .of(&[Kind::RoleState, Kind::ResourceState]);
-        let states = states.filter(|it| it.kind == Kind::RoleState || !is_online(it));
+        let states = self.logs.facts.iter().filter(|it| {
+            let is_stop = it.kind == Kind::ResourceState && it.object.as_deref() == Some("Online")
+                || it.kind == Kind::RoleState && it.detail.as_deref() == Some("Offline");
+            is_stop || is_online(it) || it.kind == Kind::RoleFailed
+        });
         let last = BTreeMap::from_iter(states.filter_map(|it| Some((it.role.as_deref()?, it))));
         let left = last.into_iter().filter(|(role, row)| {
             let is_gone =
                 |node: &str| has(DownKind::Node, node) || self.past.last_boot(node) > Some(row.at);
-            is_role_online(row)
-                && row.node.as_deref().is_some_and(is_gone)
+            let is_down = |node| match is_gone(node) {
+                true => is_online(row),
+                false => row.kind == Kind::RoleFailed,
+            };
+            row.node.as_deref().is_some_and(is_down)
                 && ![CORE_GROUP, AVAILABLE_STORAGE].contains(role)
-                && !has(DownKind::Role, role)
+                && all.iter().all(|it| it.name.as_deref() != Some(role))
         });
         let down = |(role, _)| Down::new(DownKind::Role, Some(role), Evidence::WholeLog, "is down");
         let left = Vec::from_iter(left.map(down));

@@ -399,6 +399,11 @@ fn search(seeds: impl Iterator<Item = u64>, sabotage: impl Fn(&mut Report)) -> T
 }
 
 #[test]
+fn a_role_that_fails_in_a_forced_cluster_is_down_although_it_had_served_elsewhere() {
+    assert_eq!(search(2_583..=2_583, |_| {}).wrong, [""; 0]);
+}
+
+#[test]
 fn the_printed_steps_bring_the_broken_lab_back_safely() {
     let mut tally = search(seeds(8, 40), |_| {});
     let wrong = std::mem::take(&mut tally.wrong);
