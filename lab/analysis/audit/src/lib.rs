@@ -46,7 +46,9 @@ pub use copies::DataAtRisk;
 pub use failure::FailureKind;
 pub use finding::{Finding, FindingKind, Fix};
 pub use pauses::StoragePause;
-pub use recovery::{Action, Attempt, DamagedCopy, DownObject, Replica};
+pub use recovery::{
+    Action, Attempt, DamagedCopy, DownObject, GroupHistory, Replica, ReplicatedDisk, Turn,
+};
 pub use rehearsal::{Fault, Incident, Prevention, Rehearsal, ResourceFault};
 pub use remedy::{NewWitness, string as powershell_string};
 pub use report::{Played, PredictedOutage, Report, Verdict};

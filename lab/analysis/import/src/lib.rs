@@ -45,6 +45,7 @@ pub use record::{Place, Problem};
 pub use snapshot::RULE;
 pub use snapshot::machines::LooseGuest;
 pub use snapshot::replicas::server_of;
+pub use stretch::Partners;
 pub use timers::StorageTimers;
 pub use unknown::{Fact, Unknown};
 pub use write::{HEALTH_STEP, OPERATOR, PlanClient, SETUP_STEP, TestPlan, WrittenPlan, usual_port};

@@ -229,6 +229,9 @@ pub struct Incident {
     /// Whether no failure was found, in logs of which most rows were not understood.
     #[serde(skip)]
     pub(crate) is_mostly_unread: bool,
+    /// Whether one of its rows is a critical event.
+    #[serde(skip)]
+    pub(crate) is_critical: bool,
     /// Whether one of its rows says that a computer account is disabled.
     #[serde(skip)]
     pub(crate) has_disabled_account: bool,
@@ -273,11 +276,15 @@ impl Report {
         let (mut incidents, omitted) = incidents::of(logs, findings, INCIDENTS_MAX);
         coverage::admit(logs, &mut incidents);
         let listing = cluster.and_then(|it| it.subject().listing());
-        let mut down = present::of(logs, &incidents, listing);
+        let past = present::Past::of(logs);
+        let mut down = present::of(logs, &past, &incidents, listing);
         // A lab file shows no state, but it has the owners and replicas that the steps need.
         let design = cluster.filter(|_| listing.is_none() && !down.is_empty());
         let design = design.and_then(Simulated::snapshot);
         design.inspect(|it| present::identify(it, &mut down));
+        if let Some(listing) = listing.or(design) {
+            present::add_ownerless(logs, listing, &mut down);
+        }
         let omitted = omitted + skipped + skipped_errors + skipped_nodes;
         let mut notes = logs.notes.clone();
         notes.extend((omitted > 0).then(|| {
@@ -290,7 +297,7 @@ impl Report {
         }
         notes.extend(unread_dates);
         Self {
-            recovery: Recovery::of(logs, &down, &incidents, listing.or(design)),
+            recovery: Recovery::of(logs, &past, &down, &incidents, cluster),
             down,
             incidents,
             background: logs.background.clone(),

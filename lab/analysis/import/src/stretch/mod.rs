@@ -6,6 +6,7 @@
 
 mod ends;
 mod groups;
+mod partners;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,6 +19,7 @@ use crate::record::Problem;
 use crate::snapshot::is_id;
 use ends::End;
 use groups::ReplicationGroup;
+pub use partners::Partners;
 
 /// The resource type that stands for a replication group in the cluster.
 pub(crate) const STORAGE_REPLICA: &str = "Storage Replica";
@@ -35,6 +37,8 @@ pub(crate) struct Stretch {
     /// The resources and the empty groups that only serve the replication, which a lab does not
     /// need.
     pub unused: BTreeSet<String>,
+    /// The rows of Get-SRGroup.
+    listed: Vec<ReplicationGroup>,
 }
 
 /// The replication of some disks.
@@ -67,8 +71,9 @@ impl Stretch {
         snapshot: &mut Snapshot,
         notes: &mut Notes,
     ) -> Result<Self, Problem> {
+        let listed = groups::all(inventory)?;
         let mut pairing = Pairing {
-            listed: &groups::all(inventory)?,
+            listed: &listed,
             snapshot,
             notes,
             found: Self::default(),
@@ -80,7 +85,7 @@ impl Stretch {
         for disk in &mut snapshot.resources {
             found.forget_foreign_paths(disk);
         }
-        Ok(found)
+        Ok(Self { listed, ..found })
     }
 
     fn forget_foreign_paths(&self, disk: &mut ResourceInfo) {
@@ -302,6 +307,7 @@ impl<'a> Pairing<'a> {
                 partnerships,
                 unreplicated,
                 unused,
+                ..
             } = &mut self.found;
             let is_copied = partnerships.iter().any(|it| it.disks.contains(&disk.name));
             let Some(owner) = ends::owner(snapshot, disk).filter(|_| !is_copied) else {
