@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use admin_api::{NodeState, Snapshot, Value};
+use admin_api::{NodeState, ReplicaRole, Snapshot, Value};
 use audit::{Action, DownObject, powershell_string};
 
 use super::Step;
@@ -289,7 +289,22 @@ impl<'a> Plan<'a> {
     fn resume_replica(&self, down: &Down) -> Option<Step> {
         let role = down.replica.as_ref().map(|it| &it.role);
         let mut forced = self.groups.iter().filter(|it| it.is_forced_since);
-        (!forced.any(|it| Some(&it.resource.group) == role)).then(|| resume(down))
+        let doubt = "the copy does not reproduce a replica that is resolving";
+        (!forced.any(|it| Some(&it.resource.group) == role)).then(|| Step {
+            doubt: self.is_resolving(down).then_some(doubt),
+            ..resume(down)
+        })
+    }
+
+    /// Returns whether a replica is listed as resolving, although its node is a member.
+    fn is_resolving(&self, down: &Down) -> bool {
+        let Some((listing, replica)) = self.listing.zip(down.replica.as_ref()) else {
+            return false;
+        };
+        let listed =
+            resources_of(listing, &replica.role).flat_map(|it| it.replicas.iter().flatten());
+        let mut own = listed.filter(|it| it.node == replica.node);
+        !self.is_down(&replica.node) && own.any(|it| it.role == ReplicaRole::Resolving)
     }
 
     /// Returns a paused node that may own a role, if no node that is up may.

@@ -404,6 +404,11 @@ fn a_role_that_fails_in_a_forced_cluster_is_down_although_it_had_served_elsewher
 }
 
 #[test]
+fn resuming_a_replica_that_is_resolving_after_a_split_brain_is_untested() {
+    assert_eq!(search(3_574..=3_574, |_| {}).wrong, [""; 0]);
+}
+
+#[test]
 fn the_printed_steps_bring_the_broken_lab_back_safely() {
     let mut tally = search(seeds(8, 40), |_| {});
     let wrong = std::mem::take(&mut tally.wrong);
