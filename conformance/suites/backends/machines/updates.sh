@@ -99,7 +99,7 @@ goes_through_ten_updates() {
             check "an image that does not start is refused" \
                 with_lab with_flag --timeout=30s exits 3 'was not updated'
             check "and the one before runs" exits 0 . start --wait
-            check "again" has n1 'echo $VERSION' 4
+            check "again" has n1 "echo \$VERSION" 4
         else
             check "update $round" ups 0 'is up|already up'
         fi
@@ -112,9 +112,9 @@ goes_through_ten_updates() {
 
 # Without a network namespace of its own, that engine would delete the bridge of this computer's.
 refuses_another_engine() {
-    unshare --net dockerd --host "unix://$folder/other.sock" --data-root "$folder/other" --bridge none \
+    unshare --net dockerd --host "unix://$folder/other.sock" --data-root "$folder/other" \
         --exec-root "$folder/other-exec" --pidfile "$folder/other.pid" --iptables=false \
-        --ip-masq=false >/dev/null 2>&1 &
+        --bridge none --ip-masq=false >/dev/null 2>&1 &
     other=$! running="$running $!"
     (
         export DOCKER_HOST="unix://$folder/other.sock"
@@ -154,7 +154,8 @@ part_updates() {
     check "a snapshot is saved" exits 0 'is up' snapshot save first --wait
     check "without a change it is left alone" ups 0 'already up'
     app 1 >/dev/null
-    check "a dry run names the image" with_lab with_flag --dry-run exits 0 'looksalive-test-app is new'
+    check "a dry run names the image" \
+        with_lab with_flag --dry-run exits 0 'looksalive-test-app is new'
     check "and changes nothing" has app 'echo $VERSION' 0
     check "a rebuilt image is applied" ups 0 'container of app will be replaced'
     check "with its volume, and without its other files" \

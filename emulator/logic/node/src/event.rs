@@ -44,7 +44,7 @@ pub enum Event {
     },
     /// The service control manager requests a stop. The node moves its groups away first.
     Stop,
-    /// The whole cluster is about to stop. The node gives its groups up as for `Stop`, but keeps its
-    /// vote until that comes, so that no other node loses quorum while its resources still end.
+    /// The whole cluster is about to stop. The node gives its groups up as for `Stop`, but keeps
+    /// its vote until that comes, so that no other node loses quorum while its resources still end.
     Vacate,
 }

@@ -217,8 +217,7 @@ impl Driver {
                     .into_iter()
                     .for_each(|it| self.mounts.receive(it));
             }
-            // The node counts the datagrams that it cannot authenticate or decode; they are
-            // dropped.
+            // The node counts and drops the datagrams that it cannot authenticate or decode.
             Input::Bytes(network, bytes) => {
                 if let Some(event) = self.node.unseal(network, &bytes) {
                     self.deliver(event);
@@ -247,7 +246,7 @@ impl Driver {
                 let _gone = answer.send(Answer::Done);
             }
             Input::Asked(Request::Vacate, answer) => {
-                self.take(Input::Event(Event::Vacate))?;
+                self.deliver(Event::Vacate);
                 let _gone = answer.send(Answer::Done);
             }
             Input::Asked(Request::EndHosts, answer) => {

@@ -45,7 +45,8 @@ pub trait Recorder {
 ///
 /// `ready` is called once. It gets the status when the lab has started. If the lab fails to start,
 /// `ready` gets the reason, and the lab is taken down. A resumed lab keeps running even then, so
-/// that it can be repaired, unless it is on trial. Before that, `warn` gets a line for each damaged cluster database.
+/// that it can be repaired, unless it is on trial. Before that, `warn` gets a line for each damaged
+/// cluster database.
 pub fn serve(
     lab: Lab,
     live: Live,

@@ -10,7 +10,6 @@ use lab_session::session::Of;
 use middle::database::{HiveChange, Value};
 use top::api::property::Stored;
 use top::api::{Object, private};
-use top::restype::ResourceParameters;
 
 use super::Description;
 use crate::binds;
@@ -133,9 +132,13 @@ impl Changes {
                 backends[1], backends[0]
             ));
         }
-        if !self.fixed.is_empty() {
-            return;
+        if self.fixed.is_empty() {
+            self.compare_shapes(old, new);
         }
+    }
+
+    /// Compares the objects of two plans that have the same ones.
+    fn compare_shapes(&mut self, old: &Plan, new: &Plan) {
         let mut fix = |differs: bool, what: String| self.fixed.extend(differs.then_some(what));
         for (old, new) in old.machines().zip(new.machines()) {
             let name = &old.name;
@@ -309,10 +312,7 @@ fn setting(
         Object::Resource { resource } => {
             let settings = plan.model.resources.get(&resource)?;
             let of = Of::Resource(plan.names.of_group(settings.group), settings.name.clone());
-            (
-                of,
-                matches!(&settings.parameters, ResourceParameters::Hosted(it) if it.kind().is_generic()),
-            )
+            (of, settings.kind().is_generic())
         }
         _ => return None,
     };

@@ -104,8 +104,8 @@ impl Kept {
         Ok(Record::read(&self.folder)?.and_then(|it| it.trial))
     }
 
-    /// Completes a restore that was interrupted, and undoes an update that has not succeeded. Returns
-    /// whether it has undone one; the lab is then stopped.
+    /// Completes a restore that was interrupted, and undoes an update that has not succeeded.
+    /// Returns whether it has undone one; the lab is then stopped.
     ///
     /// # Errors
     /// As for [`Self::restore`].

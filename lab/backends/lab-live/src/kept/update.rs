@@ -113,8 +113,9 @@ impl Update {
 }
 
 impl Kept {
-    /// Compares the lab with a lab file and the choices of `up`. Unless something cannot be applied,
-    /// it checks that the result can run here, and builds the images. The lab does not change.
+    /// Compares the lab with a lab file and the choices of `up`. Unless something cannot be
+    /// applied, it checks that the result can run here, and builds the images. The lab does not
+    /// change.
     ///
     /// # Errors
     /// The lab's description is damaged, this computer lacks something, or an image cannot be built

@@ -16,8 +16,8 @@ use super::{Live, booting};
 use crate::LabError;
 use crate::kept::Record;
 
-/// How long the roles apart from their programs, and then the cluster services, may take to stop, in
-/// real time.
+/// How long the roles apart from their programs, and then the cluster services, may take to stop,
+/// in real time.
 const STOP_MAX: Duration = Duration::from_secs(120);
 /// How long a stop waits for network names, and how long none of them must have been starting.
 const NAMES_MAX: Duration = Duration::from_secs(10);
@@ -77,7 +77,8 @@ impl Live {
     }
 
     /// Takes the roles offline while all nodes keep their votes. A node that lost quorum would kill
-    /// its programs and drop the caches of its disks. Returns a line for each program that is killed.
+    /// its programs and drop the caches of its disks. Returns a line for each program that is
+    /// killed.
     fn end_roles(&mut self) -> Vec<String> {
         let (began, limit) = (Instant::now(), longest_end_of_roles(&self.state.plan));
         let (mut killed, mut read) = (Vec::new(), 0);
@@ -108,8 +109,8 @@ impl Live {
         killed
     }
 
-    /// Shuts all machines down: first the roles and cluster services, as Stop-Cluster does, and then
-    /// the machines' own commands. Dropping the lab ends the rest.
+    /// Shuts all machines down: first the roles and cluster services, as Stop-Cluster does, and
+    /// then the machines' own commands. Dropping the lab ends the rest.
     pub(crate) fn stop_in_order(&mut self) -> Result<(), LabError> {
         // No request is answered any more, so the lab must not look as if it were up.
         let _absent = fs::remove_file(self.folder.socket(access::SOCKET)?);

@@ -97,10 +97,18 @@ fn stop_waits_for_a_program_as_long_as_it_may_and_names_what_it_kills() {
         bench.file("clean").display()
     );
     let machine = format!(
-        "  n[1-3]: {{ networks: [lan] }}\n  cli:\n    kind: client\n    networks: [lan]\n    stop-grace-period: 1s\n    cmd: {stubborn}"
+        "  n[1-3]: {{ networks: [lan] }}
+  cli:
+    kind: client
+    networks: [lan]
+    stop-grace-period: 1s
+    cmd: {stubborn}"
     );
     let other = format!(
-        "        other:\n          type: generic-application\n          command: {stubborn}\n          policy: {{ pending: 2s }}\n"
+        "        other:
+          type: generic-application
+          command: {stubborn}
+          policy: {{ pending: 2s }}"
     );
     let text = LAB
         .replace("sleep 600", &slow)
