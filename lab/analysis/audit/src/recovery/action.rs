@@ -72,11 +72,12 @@ pub enum DownObject {
 }
 
 impl DownObject {
-    /// Returns the command that moves a role to a node; `None` for other objects.
+    /// Returns the command that moves a role or a shared volume to a node; `None` for other objects.
     #[must_use]
     pub fn move_to(&self, node: &str) -> Option<Action> {
         match self {
             Self::Role(role) => Some(Action::MoveRole(role.clone(), node.to_owned())),
+            Self::Resource(name) => Some(Action::MoveVolume(name.clone(), node.to_owned())),
             _ => None,
         }
     }
@@ -118,6 +119,8 @@ pub enum Action {
     ResumeNode(String),
     /// Moves a role to a node.
     MoveRole(String, String),
+    /// Moves a shared volume to a node.
+    MoveVolume(String, String),
     /// Starts a role.
     StartRole(String),
     /// Starts a resource, after what it lacked has been repaired.
@@ -157,6 +160,10 @@ impl Action {
                     string(role),
                     string(node)
                 )
+            }
+            Self::MoveVolume(volume, node) => {
+                let [volume, node] = [volume, node].map(|it| string(it));
+                format!("Move-ClusterSharedVolume -Name {volume} -Node {node}")
             }
             Self::StartRole(role) => format!("Start-ClusterGroup -Name {}", string(role)),
             Self::StartResource(name) => format!("Start-ClusterResource -Name {}", string(name)),

@@ -74,6 +74,9 @@ impl DamagedCopy<'_> {
             Action::MoveRole(role, node) => {
                 step::move_role(self.role(role)?, Some(self.node(node)?))
             }
+            Action::MoveVolume(volume, node) => {
+                step::move_role(&self.resource(volume)?.group, Some(self.node(node)?))
+            }
             Action::StartRole(role) => step::online_role(self.role(role)?),
             Action::StartResource(name) => {
                 let resource = self.resource(name)?;

@@ -313,10 +313,17 @@ impl<'a> Plan<'a> {
             Some(_) => format!("if {disks} stays offline after forcing quorum"),
             None => format!("if the source of {disks} cannot be brought back"),
         };
-        let text = format!(
+        let mut text = format!(
             "Only {condition}: make the copy at {node} the source. Get-SRPartnership names the \
              replication groups."
         );
+        if lost
+            .users
+            .iter()
+            .any(|it| matches!(it, DownObject::Resource(_)))
+        {
+            text += " Then start the roles that have their files there.";
+        }
         let loss = match lost.loss {
             _ if lost.is_behind => {
                 "The copy is behind, so all writes since it fell behind are lost."

@@ -82,8 +82,8 @@ impl<'a> Plan<'a> {
     }
 
     /// Returns the forced failovers to replicas that run, each with its loss: to the former
-    /// primary, and to the best other one if that may not start. They follow the commands that
-    /// force `quorum`, if there are any.
+    /// primary, and to the best other one if that may not start. Before those come the replicas
+    /// that are down and lose less. They follow the commands that force `quorum`, if there are any.
     pub(super) fn force_failovers(
         &self,
         group: &Replicas<'_>,
@@ -94,7 +94,7 @@ impl<'a> Plan<'a> {
             .ranked
             .iter()
             .map(|(replica, loss)| (&replica.node, *loss));
-        let mut targets = Vec::from_iter(ranked.filter(|(node, _)| running.contains(node)));
+        let mut targets = Vec::from_iter(ranked.clone().filter(|(node, _)| running.contains(node)));
         let may_be_broken = quorum.is_none()
             && !group.is_forced_since
             && targets
@@ -104,8 +104,22 @@ impl<'a> Plan<'a> {
         if quorum.is_none() {
             targets.retain(|(node, _)| Some(*node) != group.sure_target());
         }
+        let worst = targets.last().map(|(_, loss)| *loss);
+        let better = Vec::from_iter(ranked.filter(|(node, loss)| {
+            !running.contains(node) && Some(*node) != group.primary && Some(*loss) < worst
+        }));
+        let others = and(better.iter().map(|(node, _)| node.as_str()));
+        let once_started = |&(node, loss): &(&String, Loss)| {
+            let text = format!(
+                "Only if the primary of {role} cannot be started, but {node} can: force a \
+                 failover to {node} once it has joined."
+            );
+            let mut step = self.fail_over(group, (node, loss), text)?;
+            (step.is_alternative, step.doubt) = (true, Some("its node has to be started first"));
+            Some((loss, step))
+        };
         let step = |(node, loss): (&String, Loss)| {
-            let text = match (quorum, group.primary) {
+            let mut text = match (quorum, group.primary) {
                 (Some(_), _) => format!(
                     "Only after forcing quorum: {role} stays offline until you force a failover \
                      to {node}."
@@ -123,12 +137,20 @@ impl<'a> Plan<'a> {
                     primary.map(|it| format!(" on {it}")).unwrap_or_default()
                 ),
             };
+            if let Some(others) = others.as_ref().filter(|_| Some(loss) == worst) {
+                text += &format!(" Try {others} first, which would lose less.");
+            }
             let mut step = self.fail_over(group, (node, loss), text)?;
             self.follow_forced_quorum(&mut step, node, quorum);
             step.is_alternative = true;
             Some((loss, step))
         };
-        targets.into_iter().filter_map(step).collect()
+        // Without quorum, starting such a node is the first step anyway.
+        let better = better
+            .iter()
+            .filter(|_| quorum.is_none())
+            .filter_map(once_started);
+        better.chain(targets.into_iter().filter_map(step)).collect()
     }
 
     fn fail_over(

@@ -222,11 +222,29 @@ impl<'a> Plan<'a> {
             ),
         };
         let text = format!("Start the disk of {}.", names(volumes.clone())?);
-        Some(Step::new(
-            text,
-            volumes.clone().map(start).collect(),
-            volumes.filter_map(Down::target).collect(),
-        ))
+        let restores = Vec::from_iter(volumes.clone().filter_map(Down::target));
+        let actions = self.moves_to_source(&restores).chain(volumes.map(start));
+        Some(Step {
+            doubt: self.unknown_copies(),
+            ..Step::new(text, actions.collect(), restores.clone())
+        })
+    }
+
+    /// Returns the moves of those `objects` whose source of replication was lost. One that has used
+    /// up its failovers does not find back there by itself.
+    fn moves_to_source(&self, objects: &[DownObject]) -> impl Iterator<Item = Action> {
+        self.lost_sources.iter().flat_map(move |lost| {
+            let users = lost.users.iter().filter(move |it| objects.contains(it));
+            users.filter_map(|it| it.move_to(lost.turn.old_node.as_ref()?))
+        })
+    }
+
+    /// Returns why the copy cannot show that disks start, if the listing has Storage Replica without
+    /// the disks that it copies.
+    fn unknown_copies(&self) -> Option<&'static str> {
+        let mut resources = self.listing.into_iter().flat_map(|it| &it.resources);
+        (!self.has_copies && resources.any(|it| it.resource_type == "Storage Replica"))
+            .then_some("the listing does not show which disks Storage Replica copies")
     }
 
     /// Returns the step for the roles that have failed, or for those that `were_stopped` in order.
@@ -259,19 +277,23 @@ impl<'a> Plan<'a> {
                      best to its former primary; with the cluster's listing, `why` names that.";
         }
         let resumes = paused.into_iter().map(|it| Action::ResumeNode(it.clone()));
-        // A role that has used up its failovers does not find back to its source by itself.
-        let moves = self.lost_sources.iter().flat_map(|lost| {
-            let users = lost.users.iter().filter(|it| restores.contains(it));
-            users.filter_map(|it| it.move_to(lost.turn.old_node.as_ref()?))
-        });
+        let moves = self.moves_to_source(&restores);
         let starts = restores.iter().filter_map(DownObject::start);
         let actions = resumes.chain(moves).chain(starts).collect();
         let is_group =
             |it: &Replicas<'_>| restores.contains(&DownObject::Role(it.resource.group.clone()));
+        let is_copied = |it: &LostSource| it.users.iter().any(|it| restores.contains(it));
+        let has_own_history =
+            self.groups.iter().any(is_group) || self.lost_sources.iter().any(is_copied);
+        let after_force = self.past.forced().map(
+            |_| "the copy does not know what forced quorum has done to the copies of its data",
+        );
         Some(Step {
             doubt: self
                 .unseen_force()
-                .filter(|_| self.groups.iter().any(is_group)),
+                .filter(|_| self.groups.iter().any(is_group))
+                .or(after_force.filter(|_| has_own_history))
+                .or(self.unknown_copies()),
             ..Step::new(text, actions, restores)
         })
     }

@@ -58,7 +58,12 @@ fn after_forced_quorum_the_group_goes_to_its_former_primary_and_is_not_just_star
 #[test]
 fn the_stale_replica_comes_last_and_the_missing_nodes_only_join_a_forced_cluster() {
     let report = of_group(FORCED_ON_STALE);
-    let right = [("n1", false, Trial::Worked), ("n2", true, Trial::Worked)];
+    // n3 is down too, but has all that an asynchronous replica can have.
+    let right = [
+        ("n1", false, Trial::Worked),
+        ("n3", true, Trial::Untested),
+        ("n2", true, Trial::Worked),
+    ];
     assert_eq!(failovers(&report), right, "{report}");
     let [start, .., last] = &report.recovery.steps[..] else {
         panic!("{report}")

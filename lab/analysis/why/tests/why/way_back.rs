@@ -409,6 +409,12 @@ fn resuming_a_replica_that_is_resolving_after_a_split_brain_is_untested() {
 }
 
 #[test]
+fn starting_a_role_with_copies_after_forced_quorum_is_not_said_to_have_worked() {
+    let wrong = search([5_176, 5_520].into_iter(), |_| {}).wrong;
+    assert!(wrong.iter().all(|it| !it.contains("worked")), "{wrong:?}");
+}
+
+#[test]
 fn the_printed_steps_bring_the_broken_lab_back_safely() {
     let mut tally = search(seeds(8, 40), |_| {});
     let wrong = std::mem::take(&mut tally.wrong);
