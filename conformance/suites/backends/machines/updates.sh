@@ -110,6 +110,15 @@ goes_through_ten_updates() {
     echo "    $(wc -l <"$folder/acked") rows"
 }
 
+undoes_a_killed_update() {
+    colour=blue
+    with_lab exec "$program" >"$folder/killed" 2>&1 &
+    timeout 60 sh -c "until grep -q 'containers started' '$folder/killed'; do sleep 0.01; done"
+    kill -9 $!
+    colour=red
+    timeout 100 "$program" start
+}
+
 # Without a network namespace of its own, that engine would delete the bridge of this computer's.
 refuses_another_engine() {
     unshare --net dockerd --host "unix://$folder/other.sock" --data-root "$folder/other" \
@@ -168,6 +177,7 @@ part_updates() {
     check "a command that fails undoes the update, also without --wait" \
         exits 3 'as it was before, and runs again' up "$files/updates.lab.yaml" --var "port=$port"
     app 1 >/dev/null
+    check "an update that is killed as its lab starts is undone at once" undoes_a_killed_update
     goes_through_ten_updates
     check "the last edits are in effect" has app 'echo $VERSION $COLOUR $SHAPE' '9 colour8 round'
     check "also in the cluster database" test "$(query "$update_port" 'show work_mem')" = 8MB
@@ -179,8 +189,12 @@ part_updates() {
     check "with its image and files" has app 'echo $VERSION $COLOUR $(cat /note)' '0 red mine'
     check "stop" exits 0 'is stopped' stop
     check "another engine is refused" refuses_another_engine
+    volume=$(docker inspect -f '{{range .Mounts}}{{.Name}}{{end}}' "$(containers -f name=-app)")
+    docker rm "$(containers -f name=-app)" >/dev/null
     check "down" exits 0 'is down' down updates
     check "no container is left" test -z "$(containers)"
+    check "nor the volume of one that was removed by hand" \
+        test -z "$(docker volume ls -qf "name=$volume")"
     check "no image is left" test -z "$(docker images -q looksalive-snapshot)"
     docker rmi looksalive-test-app looksalive-test-database >/dev/null || true
 }

@@ -35,6 +35,11 @@ pub(crate) enum LedgerEntry {
         /// Their names.
         names: Vec<String>,
     },
+    /// The volumes of those containers, which stay if a user removes a container by hand.
+    Volumes {
+        /// Their names.
+        names: Vec<String>,
+    },
     /// The mounts of one disk on one node.
     Mount {
         /// The mount point of its file system.

@@ -120,7 +120,9 @@ fn line(listed: &Listed) -> String {
         } => {
             format!("{uid}  {lab}  dead; `looksalive gc` clears it away\n")
         }
-        Listed::Silent { lab, uid, .. } => format!("{uid}  {lab}  starting, or played by `run`\n"),
+        Listed::Silent { lab, uid, .. } => {
+            format!("{uid}  {lab}  starting, stopping, or played by `run`\n")
+        }
     }
 }
 

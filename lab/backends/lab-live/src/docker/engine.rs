@@ -15,7 +15,7 @@ use bollard::models::{ContainerCreateBody, ImageInspect, SystemInfo};
 use bollard::query_parameters::{
     CreateContainerOptionsBuilder, CreateImageOptionsBuilder, KillContainerOptionsBuilder,
     ListImagesOptionsBuilder, RemoveContainerOptionsBuilder, RemoveImageOptionsBuilder,
-    StartContainerOptions, WaitContainerOptions,
+    RemoveVolumeOptions, StartContainerOptions, WaitContainerOptions,
 };
 use bollard::{API_DEFAULT_VERSION, Docker};
 use futures_util::TryStreamExt;
@@ -221,6 +221,26 @@ impl Engine {
         // 409: its removal is already in progress.
         let removed = unless(409, unless(404, removed));
         self.run("remove a container", CALL_MAX, removed)
+    }
+
+    /// Returns the names of a container's volumes.
+    pub(super) fn volume_names(&self, container: &str) -> Result<Vec<String>, LabError> {
+        let shown = self.inspect(container)?;
+        let mounts = shown["Mounts"].as_array().into_iter().flatten();
+        let names = mounts
+            .filter(|it| it["Type"] == "volume")
+            .filter_map(|it| it["Name"].as_str());
+        Ok(names.map(str::to_owned).collect())
+    }
+
+    /// Removes a volume; does nothing if it is gone, or another container has taken it over.
+    pub(super) fn remove_volume(&self, name: &str) -> Result<(), LabError> {
+        let removed = self.docker.remove_volume(name, None::<RemoveVolumeOptions>);
+        self.run(
+            "remove a volume",
+            CALL_MAX,
+            unless(409, unless(404, removed)),
+        )
     }
 
     /// Returns the names of all images with a label.

@@ -50,6 +50,7 @@ impl Docker {
         let existing = sweep::containers(&self.engine, lab.uid())?;
         let one = |(machine, mut body): (String, ContainerCreateBody)| {
             let (name, origin) = (name_of(lab.uid(), &machine), origins.get(&machine));
+            let mut volumes = Vec::new();
             if !existing.iter().any(|it| it.names().any(|it| it == name)) {
                 if origin.is_some_and(|it| it.is_created) {
                     progress(&format!(
@@ -62,15 +63,22 @@ impl Docker {
                     mounts.extend(kept::empty_volumes(lab, &machine, origin));
                 }
                 self.engine.create(&name, body)?;
+                volumes = self.engine.volume_names(&name)?;
             }
             origin.map_or(Ok(()), |it| {
                 kept::fill_volumes(&self.engine, lab, &machine, it)
             })?;
-            self.engine.start(&name)
+            self.engine.start(&name).map(|()| volumes)
         };
         let all = || Ok(in_parallel(bodies, one));
         let made = ledger.enter(&LedgerEntry::Containers { names }, all);
-        made.map_err(LabError::system("cannot write the ledger"))??;
+        let names = made
+            .map_err(LabError::system("cannot write the ledger"))??
+            .concat();
+        if !names.is_empty() {
+            let noted = ledger.enter(&LedgerEntry::Volumes { names }, || Ok(()));
+            noted.map_err(LabError::system("cannot write the ledger"))?;
+        }
         let seconds = began.elapsed().as_secs_f64();
         progress(&format!("{count} containers started in {seconds:.1} s"));
         Ok(())

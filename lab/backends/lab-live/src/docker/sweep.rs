@@ -17,13 +17,18 @@ use crate::{LabError, LabFolder, Uid};
 /// The most rounds of listing and removing containers, since new ones may appear meanwhile.
 const ROUNDS_MAX: usize = 50;
 
-/// Removes all containers of a lab, and the images of its snapshots.
+/// Removes all containers of a lab with their volumes, and the images of its snapshots.
 ///
 /// # Errors
 /// When the engine is not there, or refuses.
 pub(crate) fn remove(lab: &LabFolder) -> Result<(), LabError> {
     let engine = Engine::of(lab)?;
     remove_containers(&engine, lab.uid(), &[])?;
+    for entry in ledger::entries(&lab.ledger()) {
+        if let LedgerEntry::Volumes { names } = entry {
+            names.iter().try_for_each(|it| engine.remove_volume(it))?;
+        }
+    }
     kept::remove_images(&engine, lab.uid(), &[])
 }
 

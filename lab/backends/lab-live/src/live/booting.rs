@@ -155,7 +155,7 @@ impl Live {
                 waiting.extract_if(.., |(_, grace, _)| began.elapsed() >= *grace)
             {
                 killed.push(format!(
-                    "{name} has a command that is killed {} after its stop signal",
+                    "the command of {name} did not end within {} of its stop signal, and was killed",
                     lab_file::span_text(grace)
                 ));
             }

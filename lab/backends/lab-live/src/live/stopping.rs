@@ -125,6 +125,10 @@ impl Live {
             for node in self.those(|it| it.runs && !it.stopping).iter() {
                 machines::stop(self, node);
             }
+            // A container whose service is only about to start drops the signal.
+            for node in self.those(|it| it.runs).iter() {
+                self.servers[node.index()].ask_to_stop();
+            }
             self.run(self.now() + POLL * self.clock.speed());
         }
         for node in self.those(|it| it.powered).iter() {

@@ -115,7 +115,7 @@ fn replace(up: &Up, lab: &Lab, backend: Backend, old: &Found) -> anyhow::Result<
         return built;
     }
     let restarts = old.is_running && built.is_err();
-    let state = update::resume_if(restarts, &kept);
+    let state = update::resume_if(restarts, &kept, up);
     match built {
         Err(why) => Err(anyhow::anyhow!(
             "{why:#}\nThe old {} has all its data, and {state}",

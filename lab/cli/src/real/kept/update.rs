@@ -64,7 +64,7 @@ pub(super) fn follow(
         Err(why) => {
             output::error(&format!("{why:#}"));
             super::settle(&kept)?;
-            let state = resume_if(found.is_running, &kept);
+            let state = resume_if(found.is_running, &kept, up);
             Err(anyhow!(
                 "{} was not updated; it is as it was before, and {state}",
                 lab.name
@@ -82,14 +82,17 @@ pub(super) fn preparation(up: &Up) -> anyhow::Result<Preparation> {
 }
 
 /// Starts a lab again that a command has stopped in vain; returns a phrase for its state.
-pub(super) fn resume_if(was_running: bool, kept: &Kept) -> String {
+pub(super) fn resume_if(was_running: bool, kept: &Kept, up: &Up) -> String {
     let resume = || {
         kept.verify()?;
-        up::await_ready(super::daemon_of(kept, None)?, Launch::Resume)
+        up::await_ready(
+            super::daemon_of(kept, up.wait.then_some(up.timeout))?,
+            Launch::Resume,
+        )
     };
     match was_running.then(resume) {
         Some(Ok(Some(_))) => "runs again".to_owned(),
-        Some(Err(why)) => format!("does not start: {why:#}"),
+        Some(Err(why)) => format!("has not got ready either: {why:#}"),
         None | Some(Ok(None)) => "is stopped".to_owned(),
     }
 }

@@ -127,7 +127,7 @@ fn stop_waits_for_a_program_as_long_as_it_may_and_names_what_it_kills() {
         "{printed}"
     );
     assert!(
-        printed.contains("cli has a command that is killed 1s after"),
+        printed.contains("the command of cli did not end within 1s"),
         "{printed}"
     );
 
