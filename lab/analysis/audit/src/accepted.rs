@@ -66,6 +66,12 @@ impl Accepted {
         }
     }
 
+    /// Returns whether this entry has accepted a stop of the cluster that has this cause.
+    pub(crate) fn has_taken_stop(&self, cause: &str) -> bool {
+        let own = self.cause.as_deref();
+        self.applies && self.roles.is_empty() && own.is_some_and(|it| is_same_cause(it, cause))
+    }
+
     /// Describes the part that no longer applies, if there is one.
     pub(crate) fn staleness(&self) -> Option<String> {
         let roles = some_of(&self.stale_roles);

@@ -340,6 +340,10 @@ impl Report {
     /// Puts the findings that fail the audit first, and moves the failures that no cluster design
     /// survives to `unavoidable`.
     pub(crate) fn rank_findings(&mut self, fail_on: &[FailureKind]) {
+        // A stop is printed as one finding with the lesser harm of its cause, so both are accepted.
+        let accepted = &self.accepted;
+        self.findings
+            .retain(|it| !accepted.iter().any(|entry| entry.has_taken_stop(&it.cause)));
         let counts = |at: &usize| {
             fail_on.contains(&self.failures[*at].kind) && self.failures[*at].does_harm()
         };

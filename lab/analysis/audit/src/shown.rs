@@ -72,11 +72,21 @@ impl Report {
         all.extend(listing.unreachable_roles());
         all.extend(nameless_roles(snapshot));
         all.extend(subject.loose_guests().iter().map(loose_guest));
-        all.retain(|it| !self.absorb(it));
+        // An accepted setting makes no finding fail. It stays here to mark its entry as applying.
+        all.retain(|it| self.is_accepted(it) || !self.absorb(it));
         for shown in all {
             self.add_finding(subject, shown);
         }
         self.findings.sort_by_key(|it| !it.fails);
+    }
+
+    /// Returns whether the user has accepted a setting for all that it concerns.
+    fn is_accepted(&self, shown: &Shown) -> bool {
+        let (mut is_of_cluster, mut roles) = (shown.roles.is_empty(), shown.roles.clone());
+        for mut entry in self.accepted.iter().cloned() {
+            entry.take(shown.cause, &mut is_of_cluster, &mut roles);
+        }
+        !is_of_cluster && roles.is_empty()
     }
 
     /// Returns whether a simulated finding, accepted or not, has said the same. That finding then
@@ -87,9 +97,16 @@ impl Report {
             cause.to_lowercase().contains(&shown.cause.to_lowercase())
                 && (shown.roles.is_empty() || Iterator::any(&mut { roles }, has_role))
         };
+        // An accepted stop may have had this setting as one of two causes.
+        let mut stops = self
+            .accepted
+            .iter()
+            .filter(|it| it.applies && it.roles.is_empty());
+        let is_settled =
+            stops.any(|it| is_same(it.cause.as_deref().unwrap_or(""), &mut it.roles.iter()));
         let mut findings = self.findings.iter_mut();
         if let Some(same) = findings.find(|it| is_same(&it.cause, &mut it.roles.iter())) {
-            same.fails = true;
+            same.fails |= !is_settled;
             return true;
         }
         let mut accepted = self.accepted.iter().filter(|it| it.applies);

@@ -93,9 +93,12 @@ const UNRELATED: &str = "ClusterAccess ClusterAccessRule ClusterLog ClusterPerf 
     Date Disk EventLog HotFix Location Module NetAdapter NetIPAddress NetIPConfiguration Partition \
     PhysicalDisk Process Service StorageJob StoragePool VMSwitch Volume WindowsFeature WinEvent";
 
+/// The name that Windows has for the path of a shared volume, which the collector calls `Path`.
+const VOLUME_PATH: &str = "FriendlyVolumeName";
+
 /// Sets of columns that identify a kind of listing. The first set of which a listing has all
 /// columns decides.
-const MARKS: [(&[&str], Kind); 45] = [
+const MARKS: [(&[&str], Kind); 46] = [
     (&["SameSubnetDelay"], Kind::Cluster),
     (&["SameSubnetThreshold"], Kind::Cluster),
     (&["ClusterFunctionalLevel"], Kind::Cluster),
@@ -140,6 +143,7 @@ const MARKS: [(&[&str], Kind); 45] = [
     (&["Name", "ResourceType"], Kind::Resource),
     (&["Node", "Network"], Kind::Interface),
     (&["Name", "SharedVolumeInfo"], Kind::Volume),
+    (&["Name", VOLUME_PATH], Kind::Volume),
     (&["Name", "State", "Node"], Kind::Volume),
     (&["Name", "OwnerGroup"], Kind::Resource),
     (&["Name", "OwnerNode"], Kind::Group),
@@ -236,6 +240,25 @@ fn label_for(labels: Labels, text: &str) -> Option<&'static str> {
     }
 }
 
+/// Removes each `@{…}` from a command line. The semicolons and cmdlets of a calculated column start
+/// no statement. One that is not closed stays, since it may hide any.
+fn without_hash_tables(line: &str) -> String {
+    let (mut kept, mut rest) = (String::new(), line);
+    while let Some((before, table)) = rest.split_once("@{") {
+        let mut depth = 1_usize;
+        let is_end = |letter| {
+            depth = depth + usize::from(letter == '{') - usize::from(letter == '}');
+            depth == 0
+        };
+        let Some((_, after)) = table.split_once(is_end) else {
+            break;
+        };
+        kept += before;
+        rest = after;
+    }
+    kept + rest
+}
+
 impl Kind {
     /// Returns the kind of a listing, or `None` if it is not recognised.
     pub(crate) fn of(listing: &Listing) -> Option<Self> {
@@ -258,6 +281,8 @@ impl Kind {
                 named @ Some(Self::PreferredOwners | Self::PossibleOwners | Self::Volume),
                 Some(Self::Owners | Self::Group),
             ) => named,
+            // Groups have no path.
+            (None, Some(Self::Group)) if first.has("Path") => Some(Self::Volume),
             (named, marked) => marked.or(named).or_else(|| Self::by_states(listing)),
         }
     }
@@ -265,7 +290,7 @@ impl Kind {
     /// Returns the kind that the last `Get-` cmdlet of a command line prints. A line with several
     /// statements gives `None`, because their output cannot be told apart.
     pub(crate) fn named(origin: &str) -> Option<Self> {
-        let origin = origin.to_ascii_lowercase();
+        let origin = without_hash_tables(origin).to_ascii_lowercase();
         let noun = match origin.rsplit_once("get-") {
             Some(_) if origin.trim_end_matches(';').contains(';') => return None,
             Some((_, rest)) => rest.split(|c: char| !c.is_ascii_alphanumeric()).next(),
@@ -325,6 +350,10 @@ impl Kind {
             let [state, remark] = [state, remark].map(|it| Value::Text(it.to_owned()));
             record.set("State", state);
             record.set(REMARK, remark);
+        }
+        let is_pathless = self == Self::Volume && !record.has("Path");
+        if let Some(path) = record.field(VOLUME_PATH).filter(|_| is_pathless) {
+            record.set("Path", path.clone());
         }
         if self == Self::Replica {
             crate::snapshot::replicas::name_aliases(record);

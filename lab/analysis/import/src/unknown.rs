@@ -58,7 +58,7 @@ facts! {
     Votes: "which nodes have a vote",
         "every node has a vote",
         "Get-ClusterNode | Format-List *";
-    QuorumModel: "the quorum model",
+    QuorumModel: "which quorum model the cluster has",
         "the disk of the core group is a witness with one vote",
         "Get-ClusterQuorum | Format-List *";
     WitnessServer: "which server has the witness share",
@@ -101,19 +101,19 @@ facts! {
     Volumes: "which shared volumes there are",
         "shared volumes that are not listed do not fail",
         "Get-ClusterSharedVolume";
-    VirtualDisks: "the copies and the health of a virtual disk",
+    VirtualDisks: "which copies and health a virtual disk has",
         "a virtual disk is a healthy mirror with three copies, or two on two nodes",
         "Get-VirtualDisk";
-    Tiers: "the copies of a virtual disk with tiers",
+    Tiers: "how many copies a virtual disk with tiers has",
         "each tier is a mirror with three copies, or two on two nodes",
         "Get-VirtualDisk | Get-StorageTier";
-    ClusterSettings: "the settings of the cluster",
+    ClusterSettings: "which settings the cluster has",
         "the cluster has dynamic quorum, and does not enforce anti-affinity",
         "Get-Cluster | Format-List *";
-    RoleSettings: "the settings of a role",
+    RoleSettings: "which settings a role has",
         "roles start automatically and may fail over",
         "Get-ClusterGroup | Format-List *";
-    RestartPolicy: "the restart policy of a resource",
+    RestartPolicy: "which restart policy a resource has",
         "a resource that fails for good moves its role",
         "Get-ClusterResource | Format-List *";
     AffinityRules: "whether there are affinity rules",

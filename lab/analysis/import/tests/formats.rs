@@ -267,3 +267,41 @@ fn a_no_break_space_inside_a_name_stays() {
     let mut groups = listed.snapshot.groups.iter();
     assert!(groups.any(|group| group.name == "Main\u{a0}Ledger"));
 }
+
+#[test]
+fn a_calculated_column_does_not_hide_its_command() {
+    let table = "\n\nName State  OwnerNode\n---- -----  ---------\nData Online oak\n";
+    let lab = |command: &str| lab_of(&[format!("{TABLES}\nPS C:\\> {command}{table}").into()]);
+    let calculated = "Get-ClusterSharedVolume | ft Name,State,@{n='OwnerNode';e={$_.OwnerNode}}";
+    assert_eq!(lab(calculated), lab("Get-ClusterSharedVolume"));
+    assert_ne!(lab(calculated), lab("Get-ClusterGroup"));
+}
+
+#[test]
+fn a_question_is_a_clause() {
+    use import::Fact::{
+        ClusterSettings, QuorumModel, RestartPolicy, RoleSettings, Tiers, VirtualDisks,
+    };
+    for fact in [
+        ClusterSettings,
+        QuorumModel,
+        RestartPolicy,
+        RoleSettings,
+        Tiers,
+        VirtualDisks,
+    ] {
+        assert!(fact.question().ends_with(" has"), "{fact:?}");
+    }
+}
+
+#[cfg(feature = "zip")]
+#[test]
+fn half_a_zip_is_to_be_copied_again() {
+    let half = std::io::Cursor::new([&b"PK\x03\x04"[..], &[0; 100]].concat());
+    let problem = import::unzip("half.zip", half).err().unwrap();
+    assert!(
+        problem.message.ends_with("incomplete or damaged"),
+        "{problem}"
+    );
+    assert_eq!(problem.hint, "copy it again");
+}

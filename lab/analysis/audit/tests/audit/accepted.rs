@@ -128,3 +128,27 @@ fn a_faulty_file_names_its_place() {
         assert!(message.contains("accept.yaml:"), "{message}");
     }
 }
+
+#[test]
+fn an_accepted_stop_leaves_no_finding_of_its_cause() {
+    use audit::FailureKind::{Adapter, Node};
+    let text = "accept: 1\nfindings: [{ cause: there is no witness, reason: ordered }]";
+    for (owner, fail_on) in [(1, vec![Node]), (2, vec![Node]), (1, vec![Node, Adapter])] {
+        let cluster = Cluster::new("2019", 2, 1, Witness::None).server("SQL Server", "HR", owner);
+        let mut options = Options {
+            fail_on,
+            ..Options::default()
+        };
+        assert_eq!(cluster.audit(&options).verdict, Verdict::Failed);
+        options.acceptance = Acceptance::check("accept.yaml", text.as_bytes()).1.unwrap();
+        let report = cluster.audit(&options);
+        assert_eq!(report.verdict, Verdict::Passed, "{report}");
+        assert!(
+            report
+                .findings
+                .iter()
+                .all(|it| it.cause != "there is no witness"),
+            "{report}"
+        );
+    }
+}

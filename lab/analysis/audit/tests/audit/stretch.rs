@@ -221,3 +221,56 @@ fn the_test_plan_passes_and_keeps_a_volume_without_a_copy_at_its_site() {
     let text = model.test_plan(&plan).unwrap().text;
     assert_eq!(run(&text).verdict, verdict_of(false), "{text}");
 }
+
+/// Audits the cluster with pasted shared volumes in place of the collector's.
+fn audit_pasted(volumes: &str) -> Report {
+    let mut cluster = stretch();
+    for row in cluster.file["ClusterSharedVolume"].as_array_mut().unwrap() {
+        row.as_object_mut().unwrap().remove("Path");
+    }
+    let files = [
+        ("cluster.json", cluster.file.to_string()),
+        ("volumes.txt", volumes.to_owned()),
+    ];
+    let inputs = files.map(|(name, text)| import::Input {
+        name: name.into(),
+        bytes: text.into(),
+    });
+    super::audit_with(import::read(&inputs).unwrap(), &Options::default()).report
+}
+
+#[test]
+fn missing_paths_of_volumes_are_asked_for_and_read_as_pasted() {
+    let command = "Get-ClusterSharedVolume | Format-List \
+                   Name,State,OwnerNode,@{n='Path';e={$_.SharedVolumeInfo.FriendlyVolumeName}}";
+    let report =
+        audit_pasted("Name      State  Node\n----      -----  ----\nLog East  Online hv1\n");
+    assert_eq!(report.verdict, Verdict::Inconclusive, "{report}");
+    assert!(report.summary().contains(command), "{report}");
+
+    let volumes = stretch().file["ClusterSharedVolume"].clone();
+    let prompt = format!("PS C:\\> {command}\n\n");
+    for (prompt, column) in [(&*prompt, "Path"), ("", "Path"), ("", "FriendlyVolumeName")] {
+        let mut list = prompt.to_owned();
+        let mut table = format!("{prompt}Name      State  OwnerNode {column}\n");
+        table += &format!("----      -----  --------- {}\n", "-".repeat(column.len()));
+        for row in volumes.as_array().unwrap() {
+            let [name, node, path] =
+                ["Name", "OwnerNode", "Path"].map(|it| row[it].as_str().unwrap());
+            table += &format!("{name:9} Online {node:9} {path}\n");
+            for (key, value) in [
+                ("Name", name),
+                ("State", "Online"),
+                ("OwnerNode", node),
+                (column, path),
+            ] {
+                list += &format!("{key:18} : {value}\n");
+            }
+            list += "\n";
+        }
+        for text in [table, list] {
+            let report = audit_pasted(&text);
+            assert_eq!(report.verdict, Verdict::Passed, "{text}{report}");
+        }
+    }
+}

@@ -62,6 +62,8 @@ pub struct Model {
     pub closed_addresses: Vec<ClosedAddress>,
     /// The addresses in Azure that need a probe port, and have none.
     pub unprobed: Vec<ResourceInfo>,
+    /// The note on a resource of Storage Replica that is in no partnership.
+    why_unpaired: &'static str,
     /// The roles of a stretch cluster whose disks only one site reaches.
     pub unreplicated: BTreeMap<String, Unreplicated>,
     /// Whether the arrays of the sites stand for pools of Storage Spaces Direct.
@@ -137,6 +139,7 @@ impl Model {
             array: Location::Outside,
             local_files: BTreeMap::new(),
             missing_switches: BTreeMap::new(),
+            why_unpaired: listed.stretch.why_unpaired(),
             cut_off_guests: BTreeMap::new(),
             closed_addresses: Vec::new(),
             unprobed: Vec::new(),

@@ -13,7 +13,7 @@ use super::names::{Names, object, plain, short};
 use super::topology::role;
 use super::{Model, Subnet, is_address, kind_of};
 use crate::notes::NoteKind;
-use crate::stretch::{STORAGE_REPLICA, UNPAIRED};
+use crate::stretch::STORAGE_REPLICA;
 
 impl Model {
     pub(super) fn adapt_resources(&mut self) {
@@ -152,7 +152,7 @@ impl Model {
             return;
         }
         match resource.resource_type.as_str() {
-            STORAGE_REPLICA => self.notes.doubt(UNPAIRED, &resource.group),
+            STORAGE_REPLICA => self.notes.doubt(self.why_unpaired, &resource.group),
             name => self.notes.omit(
                 "types whose resources only start, stop and fail over here",
                 name,

@@ -1,6 +1,6 @@
 //! Chooses the listings in a package of Get-SddcDiagnosticInfo, and unpacks them from its ZIP.
 
-use std::io::{Read, Seek};
+use std::io::{ErrorKind, Read, Seek};
 
 use super::Input;
 use crate::record::Problem;
@@ -34,8 +34,16 @@ pub fn unzip(name: &str, mut file: impl Read + Seek) -> Result<Option<Vec<Input>
     if file.read_exact(&mut start).is_err() || start != *b"PK\x03\x04" {
         return Ok(None);
     }
-    let refusal = |why| {
-        let hint = "unpack its files GetCluster*.XML, and give their folder";
+    let refusal = |error: std::io::Error| {
+        let (why, hint) = match error.kind() {
+            ErrorKind::InvalidData | ErrorKind::InvalidInput | ErrorKind::UnexpectedEof => {
+                ("it is incomplete or damaged".to_owned(), "copy it again")
+            }
+            _ => (
+                error.to_string(),
+                "unpack its files GetCluster*.XML, and give their folder",
+            ),
+        };
         Problem::new(name, format!("this ZIP cannot be read: {why}"), hint)
     };
     let listings = unpack(name, file).map_err(refusal)?;
@@ -78,7 +86,7 @@ fn unpack(name: &str, file: impl Read + Seek) -> std::io::Result<Vec<Input>> {
         room = room.checked_sub(size).ok_or_else(too_much)?;
         // One more byte reaches the checksum, and shows an entry that is larger than it claims.
         if entry.take(size + 1).read_to_end(&mut bytes)? as u64 != size {
-            return Err(std::io::Error::other(format!("{path} is damaged")));
+            return Err(ErrorKind::InvalidData.into());
         }
         let name = format!("{name}/{path}");
         listings.push(Input { name, bytes });

@@ -7,6 +7,7 @@ use base::restype::Runner;
 use super::groups::ReplicationGroup;
 use super::{STORAGE_REPLICA, has_sites};
 use crate::model::kind_of;
+use crate::record::is_lossy;
 use crate::snapshot::machines::FILES;
 
 /// The source or the destination of a replication.
@@ -221,6 +222,19 @@ fn folder_of(volume: &ResourceInfo) -> Option<String> {
 pub(super) fn volume_at<'a>(snapshot: &'a Snapshot, path: &str) -> Option<&'a ResourceInfo> {
     let (mut all, wanted) = (snapshot.resources.iter(), Some(folder(path)));
     all.find(|it| folder_of(it) == wanted)
+}
+
+/// Returns whether a source has a folder that may be a shared volume without a whole path.
+pub(super) fn lacks_paths(snapshot: &Snapshot, listed: &[ReplicationGroup]) -> bool {
+    let is_pathless = |volume: &ResourceInfo| {
+        let path = volume.private.get("Path").map(Value::to_string);
+        volume.shared_volume && path.is_none_or(|it| it.is_empty() || is_lossy(&it))
+    };
+    let is_drive = |path: &str| path.trim_end_matches('\\').ends_with(':');
+    let sources = listed.iter().filter(|it| it.is_source != Some(false));
+    let mut paths = sources.flat_map(|it| &it.volumes);
+    snapshot.resources.iter().any(is_pathless)
+        && paths.any(|it| !is_drive(it) && volume_at(snapshot, it).is_none())
 }
 
 /// Returns the paths of the files that a resource of a virtual machine lists.

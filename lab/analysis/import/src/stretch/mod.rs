@@ -25,8 +25,13 @@ pub use partners::Partners;
 pub(crate) const STORAGE_REPLICA: &str = "Storage Replica";
 
 /// The note on an end of a replication that cannot be paired.
-pub(crate) const UNPAIRED: &str = "it is not known which disks Storage Replica copies, or where \
+const UNPAIRED: &str = "it is not known which disks Storage Replica copies, or where \
     (Get-SRGroup with its DataVolumes, Get-SRPartnership; the collector lists both)";
+
+/// The note on such an end if Get-SRGroup names paths, and the shared volumes lack theirs.
+const PATHLESS: &str = "it is not known which disks Storage Replica copies, because the paths of \
+    the shared volumes are missing (Get-ClusterSharedVolume | Format-List \
+    Name,State,OwnerNode,@{n='Path';e={$_.SharedVolumeInfo.FriendlyVolumeName}})";
 
 /// The storage of a stretch cluster, under the real names; empty for any other cluster.
 #[derive(Clone, Debug, Default)]
@@ -39,6 +44,8 @@ pub(crate) struct Stretch {
     pub unused: BTreeSet<String>,
     /// The rows of Get-SRGroup.
     listed: Vec<ReplicationGroup>,
+    /// Whether a source may be a shared volume whose path is not listed.
+    lacks_paths: bool,
 }
 
 /// The replication of some disks.
@@ -72,11 +79,15 @@ impl Stretch {
         notes: &mut Notes,
     ) -> Result<Self, Problem> {
         let listed = groups::all(inventory)?;
+        let found = Self {
+            lacks_paths: ends::lacks_paths(snapshot, &listed),
+            ..Self::default()
+        };
         let mut pairing = Pairing {
             listed: &listed,
             snapshot,
             notes,
-            found: Self::default(),
+            found,
         };
         if pairing.pair_all() {
             pairing.find_unreplicated();
@@ -86,6 +97,11 @@ impl Stretch {
             found.forget_foreign_paths(disk);
         }
         Ok(Self { listed, ..found })
+    }
+
+    /// Returns the note on an end that cannot be paired.
+    pub(crate) fn why_unpaired(&self) -> &'static str {
+        if self.lacks_paths { PATHLESS } else { UNPAIRED }
     }
 
     fn forget_foreign_paths(&self, disk: &mut ResourceInfo) {
@@ -111,7 +127,7 @@ impl<'a> Pairing<'a> {
     fn pair_all(&mut self) -> bool {
         let all = End::all(self.snapshot, self.listed);
         if let Some(group) = self.listed.first().filter(|_| all.is_empty()) {
-            self.notes.doubt(UNPAIRED, &group.name);
+            self.notes.doubt(self.found.why_unpaired(), &group.name);
         }
         let (foreign, own): (Vec<_>, Vec<_>) = all
             .iter()
@@ -139,7 +155,7 @@ impl<'a> Pairing<'a> {
         // A resource that is left over gets this note when the model adapts its type.
         let unlisted = sources.iter().filter(|it| it.resource.is_none());
         for volume in unlisted.flat_map(|it| &it.volumes) {
-            self.notes.doubt(UNPAIRED, &volume.name);
+            self.notes.doubt(self.found.why_unpaired(), &volume.name);
         }
         sources.is_empty() && destinations.is_empty()
     }
