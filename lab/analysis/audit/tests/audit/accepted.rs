@@ -152,3 +152,22 @@ fn an_accepted_stop_leaves_no_finding_of_its_cause() {
         );
     }
 }
+
+/// Without a witness, the loss of an adapter takes only a role down here.
+#[test]
+fn an_accepted_setting_does_not_make_a_failure_count_that_did_not() {
+    let listing = include_str!("../../../../../fixtures/audit/four-kinds-of-findings-6.json");
+    let text = "accept: 1
+findings:
+  - { cause: there is no witness, reason: ordered }
+  - { cause: a network name cannot update its DNS record, roles: [FS1], reason: static }
+  - { cause: the virtual switch of a virtual machine is not external, roles: [WEB], reason: NAT }
+  - { cause: nothing restarts it when its node fails, roles: [DC02], reason: local }";
+    let options = Options {
+        acceptance: Acceptance::check("accept.yaml", text.as_bytes()).1.unwrap(),
+        ..Options::default()
+    };
+    assert_eq!(super::audit(listing).verdict, Verdict::Failed);
+    let report = super::audit_with(super::read(listing), &options).report;
+    assert_eq!(report.verdict, Verdict::Passed, "{report}");
+}
