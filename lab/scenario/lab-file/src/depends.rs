@@ -12,6 +12,8 @@ use crate::syntax::Problem;
 
 /// The most names in one expression; more than any realistic group has.
 const NAMES_MAX: usize = 256;
+/// The deepest parentheses: those around the whole expression, and those of an `or` list.
+const DEPTH_MAX: usize = 2;
 
 /// Parses an expression into its `and` items, each a list of `or` alternatives.
 pub(crate) fn parse(text: &str) -> Result<Vec<Vec<String>>, Problem> {
@@ -21,6 +23,19 @@ pub(crate) fn parse(text: &str) -> Result<Vec<Vec<String>>, Problem> {
         .filter(|token| matches!(token, Token::Name(_)));
     if names.count() > NAMES_MAX {
         return Err(bad(format!("more than {NAMES_MAX} names")));
+    }
+    let depths = tokens.iter().scan(0_usize, |depth, token| {
+        *depth = match token {
+            Token::Open => *depth + 1,
+            Token::Close => depth.saturating_sub(1),
+            _ => *depth,
+        };
+        Some(*depth)
+    });
+    if depths.max() > Some(DEPTH_MAX) {
+        return Err(bad(format!(
+            "parentheses are nested more than {DEPTH_MAX} deep"
+        )));
     }
     let mut parser = Parser {
         tokens: without_outer(&tokens).iter().peekable(),
@@ -100,9 +115,9 @@ impl Parser<'_> {
     fn name(&mut self) -> Result<String, Problem> {
         match self.tokens.next() {
             Some(Token::Name(name)) => Ok(name.clone()),
-            Some(Token::Open) if self.tokens.peek() == Some(&&Token::Open) => {
-                Err(bad("parentheses are nested more than 2 deep"))
-            }
+            Some(Token::Open) => Err(bad(
+                "parentheses can be nested only in a pair around the whole expression",
+            )),
             Some(token) => Err(bad(format!("a name is missing before `{token}`"))),
             None => Err(bad("a name is missing at the end")),
         }
@@ -234,6 +249,19 @@ mod tests {
             ["Network Name (FS1)", "Cluster Disk 1"]
         );
         assert_eq!(items("(a or b) and (c or d)"), ["a|b", "c|d"]);
+    }
+
+    #[test]
+    fn parentheses_that_are_too_deep_are_named() {
+        assert_eq!(items("((a or b) and c)"), ["a|b", "c"]);
+        for (text, words) in [
+            ("(((a)))", "more than 2 deep"),
+            ("(a and (b or (c)))", "more than 2 deep"),
+            ("a and ((b))", "nested only"),
+        ] {
+            let message = parse(text).unwrap_err().message;
+            assert!(message.contains(words), "{text}: {message}");
+        }
     }
 
     #[test]
