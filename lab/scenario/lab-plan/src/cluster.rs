@@ -1,5 +1,6 @@
 //! Plans the cluster-wide settings, the members and the other machines.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use base::{Defaults, NetworkId};
@@ -80,6 +81,7 @@ pub(crate) fn members(
     names: &Names,
     defaults: &Defaults,
 ) -> Result<Vec<Member>, PlanError> {
+    let modelled = modelled_services(lab);
     let member = |name: &String| {
         let node = find(lab, name)?;
         // Every machine has power from the start, so the only `needs` that delay a member are those
@@ -94,7 +96,7 @@ pub(crate) fn members(
         let needed = needed.filter(|it| it.health.probe == HealthProbe::Service);
         Ok(Member {
             id: names.node(name).ok_or(PlanError::unknown("node", name))?,
-            machine: machine(lab, node, names)?,
+            machine: machine(lab, node, names, &modelled)?,
             spare: spare.transpose()?,
             version: node.version,
             needs: needed.filter_map(|it| names.node(&it.name)).collect(),
@@ -140,7 +142,10 @@ pub(crate) fn clock_source(
 pub(crate) fn others(lab: &Lab, names: &Names) -> Result<Vec<Machine>, PlanError> {
     let other = |node: &&model::Node| names.node(&node.name).is_none();
     let others = lab.nodes.iter().filter(other);
-    others.map(|node| machine(lab, node, names)).collect()
+    let modelled = modelled_services(lab);
+    others
+        .map(|node| machine(lab, node, names, &modelled))
+        .collect()
 }
 
 /// Plans the routers.
@@ -159,7 +164,17 @@ pub(crate) fn routers(lab: &Lab, names: &Names) -> Result<Vec<Router>, PlanError
     lab.routers.iter().map(router).collect()
 }
 
-fn machine(lab: &Lab, node: &model::Node, names: &Names) -> Result<Machine, PlanError> {
+fn modelled_services(lab: &Lab) -> BTreeSet<String> {
+    let services = lab.modelled_services();
+    services.map(|(_, service)| service.to_owned()).collect()
+}
+
+fn machine(
+    lab: &Lab,
+    node: &model::Node,
+    names: &Names,
+    modelled_services: &BTreeSet<String>,
+) -> Result<Machine, PlanError> {
     let adapter = |adapter: &model::Adapter| {
         let network = names
             .network(&adapter.network)
@@ -180,7 +195,7 @@ fn machine(lab: &Lab, node: &model::Node, names: &Names) -> Result<Machine, Plan
         processors: node.processors,
         name_servers: controllers(lab, names, &node.name_servers)?,
         services: node.services.iter().cloned().collect(),
-        modelled_services: lab.modelled_services().map(|it| it.1.to_owned()).collect(),
+        modelled_services: modelled_services.clone(),
         software: node.software.clone(),
         needs: node.needs.clone(),
     })
@@ -188,7 +203,7 @@ fn machine(lab: &Lab, node: &model::Node, names: &Names) -> Result<Machine, Plan
 
 fn node(lab: &Lab, names: &Names, name: &str) -> Result<NodeSettings, PlanError> {
     let node = find(lab, name)?;
-    let machine = machine(lab, node, names)?;
+    let machine = machine(lab, node, names, &BTreeSet::new())?;
     let weight = u32::from(node.votes.min(1));
     Ok(NodeSettings {
         name: node.name.clone(),

@@ -21,7 +21,7 @@ mod stations;
 mod storage;
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -74,7 +74,7 @@ pub struct Machine {
     /// Its installed services: command lines by name.
     pub services: BTreeMap<String, String>,
     /// The services that only the simulator has, without a command line.
-    pub modelled_services: Vec<String>,
+    pub modelled_services: BTreeSet<String>,
     /// The environment that its programs run in.
     pub software: lab_file::model::Software,
     /// The machines that have to be healthy before it starts.
@@ -86,9 +86,8 @@ impl Machine {
     #[must_use]
     pub fn lacks_service(&self, parameters: &ResourceParameters) -> bool {
         let generic = matches!(parameters.runner(), Runner::Service { .. });
-        let known = |name: &str| {
-            self.services.contains_key(name) || self.modelled_services.iter().any(|it| it == name)
-        };
+        let known =
+            |name: &str| self.services.contains_key(name) || self.modelled_services.contains(name);
         generic && !parameters.service().is_some_and(known)
     }
 }

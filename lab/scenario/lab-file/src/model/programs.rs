@@ -1,5 +1,7 @@
 //! The programs that a lab's resources run on the backends with real processes.
 
+use std::collections::BTreeSet;
+
 use base::restype::{Dll, Hosted, Runner};
 
 use super::{Action, Lab, RegisteredType, Resource, ResourceKind, Step, StepKind};
@@ -49,12 +51,13 @@ impl Lab {
     /// Returns each Generic Service whose service no machine declares, with that service. The
     /// simulator takes it as installed everywhere.
     pub fn modelled_services(&self) -> impl Iterator<Item = (&Resource, &str)> {
+        let services = self.nodes.iter().flat_map(|node| &node.services);
+        let declared = BTreeSet::from_iter(services.map(|(name, _)| name.as_str()));
         let resources = self.resources_with(&self.scenario).into_iter();
-        resources.filter_map(|resource| match &resource.kind {
-            ResourceKind::Hosted(it) if matches!(it.runner(), Runner::Service { .. }) => Some((
-                resource,
-                it.service().filter(|it| !self.declares_service(it))?,
-            )),
+        resources.filter_map(move |resource| match &resource.kind {
+            ResourceKind::Hosted(it) if matches!(it.runner(), Runner::Service { .. }) => {
+                Some((resource, it.service().filter(|it| !declared.contains(it))?))
+            }
             _ => None,
         })
     }

@@ -80,6 +80,8 @@ pub(crate) struct Users {
     names: BTreeMap<String, String>,
     /// Pairs of a mount point and the resource that uses it.
     pub(super) mounts: Vec<(String, String)>,
+    /// The services of the members, once a resource has named one.
+    pub(super) services: Option<Names>,
 }
 
 impl Users {
@@ -101,6 +103,7 @@ impl Users {
             luns,
             names,
             mounts,
+            services: None,
         }
     }
 

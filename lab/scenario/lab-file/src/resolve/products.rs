@@ -1,5 +1,7 @@
 //! Resolves the keys and actions of availability groups, SQL Server instances and virtual machines.
 
+use std::collections::BTreeMap;
+
 use std::time::Duration;
 
 use admin_api::{MigrationType, Operation};
@@ -63,12 +65,14 @@ pub(super) fn of_resource(
 /// Reports a resource whose `volume` key does not name a cluster shared volume in another group.
 /// Call it after all groups are resolved.
 pub(super) fn check_volumes(file: &LabFile, lab: &Lab, decoder: &mut Decoder<'_>) {
+    let resolved = lab.cluster.groups.iter();
+    let resolved = BTreeMap::from_iter(resolved.map(|group| (&group.name, group)));
     let groups = file.cluster.iter().flat_map(|it| &it.groups);
     for group in groups.flat_map(|named| &named.entries) {
         let resources = group.value.resources.iter().flat_map(|it| &it.entries);
         for volume in resources.filter_map(|it| it.value.volume.as_ref()) {
             let other = volume.value.group.as_ref().filter(|it| **it != group.name);
-            let found = other.and_then(|it| lab.group(it)?.resource(&volume.value.resource));
+            let found = other.and_then(|it| resolved.get(it)?.resource(&volume.value.resource));
             if !found.is_some_and(|it| matches!(it.kind, ResourceKind::ClusterSharedVolume { .. }))
             {
                 let message = "`volume` must name a cluster-shared-volume of another role";

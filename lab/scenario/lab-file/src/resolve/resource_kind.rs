@@ -40,7 +40,7 @@ impl Place<'_> {
                 let lun = self.disk(entry, users, decoder)?;
                 return Some(ResourceKind::ClusterSharedVolume { lun });
             }
-            ResourceType::Registered(name) => return self.hosted(name, entry, decoder),
+            ResourceType::Registered(name) => return self.hosted(name, entry, users, decoder),
         };
         let descriptor = kind.descriptor();
         since(
@@ -83,29 +83,36 @@ impl Place<'_> {
                     continuously_available: continuous.is_some_and(|it| it.value),
                 })
             }
-            _ => self.hosted(descriptor.name, entry, decoder),
+            _ => self.hosted(descriptor.name, entry, users, decoder),
         }
     }
 
     /// Checks that a member has the service installed, unless the simulator can model it.
-    fn check_service(&self, service: &str, span: Span, decoder: &mut Decoder<'_>) {
-        let members = &self.lab.cluster.members;
-        let members = self
-            .lab
-            .nodes
-            .iter()
-            .filter(|it| members.contains(&it.name));
-        let known = members.flat_map(|it| it.services.iter().map(|(name, _)| name.clone()));
-        let known = Vec::from_iter(known);
+    fn check_service(
+        &self,
+        service: &str,
+        span: Span,
+        users: &mut Users,
+        decoder: &mut Decoder<'_>,
+    ) {
+        let known = users.services.get_or_insert_with(|| {
+            let nodes = self.lab.nodes.iter();
+            let members = nodes.filter(|node| self.lab.cluster.members.contains(&node.name));
+            let services = members.flat_map(|node| &node.services);
+            Names::of("service", services.map(|(name, _)| name.clone()))
+        });
+        if known.has(service) {
+            return;
+        }
         // Beside a similar service, an unknown name is more likely a typing error.
-        let is_near = crate::nearest(service, known.iter().map(String::as_str)).is_some();
+        let is_near = crate::nearest(service, known.all().map(String::as_str)).is_some();
         if decoder.is_lab && !is_near && !self.lab.declares_service(service) {
             return;
         }
         let hint = format!(
             "install it on the nodes: `defaults: {{ services: {{ {service}: COMMAND }} }}`"
         );
-        Names::of("service", known)
+        Names::of("service", known.all().cloned())
             .with_hint_if_empty(hint)
             .check(service, span, decoder);
     }
@@ -116,9 +123,10 @@ impl Place<'_> {
         &self,
         type_name: &str,
         entry: &Entry<ResourceSpec>,
+        users: &mut Users,
         decoder: &mut Decoder<'_>,
     ) -> Option<ResourceKind> {
-        let hosted = self.with_keys(Hosted::new(type_name), entry, decoder)?;
+        let hosted = self.with_keys(Hosted::new(type_name), entry, users, decoder)?;
         let hosted = super::software::of_resource(hosted, &entry.value, decoder);
         let mut hosted = super::products::of_resource(hosted, &entry.value, self, decoder);
         let descriptor = hosted.kind().descriptor();
@@ -149,6 +157,7 @@ impl Place<'_> {
         &self,
         mut hosted: Hosted,
         entry: &Entry<ResourceSpec>,
+        users: &mut Users,
         decoder: &mut Decoder<'_>,
     ) -> Option<Hosted> {
         for property in hosted.kind().descriptor().properties {
@@ -161,7 +170,7 @@ impl Place<'_> {
             }
             let given = needed(given, key, entry, decoder)?;
             if matches!(hosted.runner(), Runner::Service { name, .. } if name == property.name) {
-                self.check_service(&given.value.0, given.span, decoder);
+                self.check_service(&given.value.0, given.span, users, decoder);
             }
             hosted = hosted.with(property.name, &given.value.0);
         }
