@@ -14,6 +14,7 @@ mod coverage;
 mod gathering;
 mod inventory;
 mod kind;
+mod limits;
 mod model;
 mod notes;
 mod odd_roles;
@@ -36,11 +37,12 @@ use read::Content;
 pub use collector::{COLLECTOR, REPLICA_QUERY};
 pub use columns::UNKNOWN_PROPERTIES;
 pub use gathering::{collector_with_logs, logs_script};
+pub use limits::{INPUT_BYTES_MAX, Tally, check_total_size};
 pub use model::{ClosedAddress, Location, MissingSwitch, Model, Unreplicated, kind_of};
 pub use notes::{Note, NoteKind, Notes, some_of};
 pub use parts::{Part, merge, needs_nodes, why_no_cluster};
 pub use read::archive::{has_listing_ending, is_named_after_cmdlet, unzip};
-pub use read::{INPUT_BYTES_MAX, Input, Parsed, is_listing};
+pub use read::{Input, Parsed, is_listing};
 pub use record::{Place, Problem};
 pub use snapshot::RULE;
 pub use snapshot::machines::LooseGuest;
@@ -92,18 +94,30 @@ impl Listed {
 /// Reads files of any supported format, in any order.
 ///
 /// # Errors
-/// A file cannot be read, is ambiguous or contradicts another, or a necessary listing is missing.
+/// A file cannot be read, is ambiguous or contradicts another, a necessary listing is missing, or a
+/// limit is exceeded.
 pub fn read(inputs: &[Input]) -> Result<Listed, Problem> {
-    let mut files = Vec::new();
+    let (mut files, mut size) = (Vec::<Cow<'_, Input>>::new(), 0);
     for input in inputs {
+        let known = files.len();
         match unzip(&input.name, Cursor::new(&input.bytes))? {
             Some(listings) => files.extend(listings.into_iter().map(Cow::Owned)),
             None => files.push(Cow::Borrowed(input)),
         }
+        size += files[known..]
+            .iter()
+            .map(|it| it.bytes.len())
+            .sum::<usize>();
+        check_total_size(size, &input.name)?;
     }
     let mut code_page = encoding::CodePage::default();
     files.iter().for_each(|it| code_page.learn(&it.bytes));
-    combine(files.iter().map(|it| Parsed::of(it, &code_page)))
+    let mut tally = Tally::default();
+    combine(
+        files
+            .iter()
+            .map(|it| Parsed::of(it, &code_page, &mut tally)),
+    )
 }
 
 /// Does what [`read()`] does, with files that have been parsed.
@@ -118,7 +132,10 @@ pub fn combine(files: impl ExactSizeIterator<Item = Parsed>) -> Result<Listed, P
         match file.content? {
             Content::Listings(own) => listings.extend(own),
             Content::Foreign(problem) => foreign = foreign.or(Some(problem)),
-            Content::Snapshot(snapshot, _) if is_single => return Ok(Listed::of(*snapshot)),
+            Content::Snapshot(snapshot, _) if is_single => {
+                limits::check_cluster(&snapshot)?;
+                return Ok(Listed::of(*snapshot));
+            }
             Content::Snapshot(_, name) => {
                 let message = "a snapshot is not read together with other files";
                 notes.doubt(message, &name);
@@ -129,6 +146,7 @@ pub fn combine(files: impl ExactSizeIterator<Item = Parsed>) -> Result<Listed, P
     let inventory = inventory::Inventory::of(listings, &mut notes);
     let inventory = inventory.map_err(|problem| foreign.unwrap_or(problem))?;
     let (mut snapshot, rules, loose_guests) = snapshot::build(&inventory, &mut notes)?;
+    limits::check_cluster(&snapshot)?;
     Ok(Listed {
         stretch: stretch::Stretch::of(&inventory, &mut snapshot, &mut notes)?,
         loose_guests,

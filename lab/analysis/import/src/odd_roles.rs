@@ -1,5 +1,7 @@
 //! Leaves out the roles that a lab cannot reproduce, so that the rest of a cluster can be played.
 
+use std::collections::BTreeSet;
+
 use base::Generation;
 
 use crate::{Listed, Model, Problem};
@@ -18,7 +20,7 @@ impl Listed {
     /// Removes each role that makes the lab file invalid.
     ///
     /// # Errors
-    /// The cluster is no valid lab even without its roles, or too many roles are odd.
+    /// The cluster is no valid lab even without its roles, is too large, or too many roles are odd.
     pub fn leave_out_invalid_roles(&mut self, release: Option<Generation>) -> Result<(), Problem> {
         let mut first = None;
         for _ in 0..=ODD_MAX {
@@ -26,12 +28,16 @@ impl Listed {
             let roles = Vec::from_iter(roles.map(|it| it.name.clone()));
             let problem_with = |count: usize| {
                 let mut part = self.clone();
-                part.retain_roles(|name| roles[..count].iter().any(|it| it == name));
+                let kept = BTreeSet::from_iter(roles[..count].iter().map(String::as_str));
+                part.retain_roles(|name| kept.contains(name));
                 Model::of(&part, release).setup_file().err()
             };
             let Some(problem) = problem_with(roles.len()) else {
                 return Ok(());
             };
+            if problem.is_past_limit {
+                return Err(problem);
+            }
             first.get_or_insert(problem);
             // The odd role is the last of the shortest list that is invalid.
             let counts = Vec::from_iter(0..roles.len());
@@ -49,7 +55,7 @@ impl Listed {
         let groups = snapshot
             .groups
             .extract_if(.., |it| !it.core && !is_kept(&it.name));
-        let removed = std::collections::BTreeSet::from_iter(groups.map(|it| it.name));
+        let removed = BTreeSet::from_iter(groups.map(|it| it.name));
         snapshot.resources.retain(|it| !removed.contains(&it.group));
         for rule in &mut self.rules {
             rule.groups.retain(|it| !removed.contains(it));

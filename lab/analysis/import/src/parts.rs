@@ -6,7 +6,7 @@
 //! objects, and [`merge`] replaces the errors by these rows. An object that no node has described
 //! keeps its error, so the audit knows what is missing.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 
 use serde::Deserialize;
 use serde_json::{Map, Value};
@@ -50,7 +50,7 @@ struct NodePart {
 /// A part does not have the form that the collector writes.
 pub fn merge(cluster: &str, nodes: &[String]) -> serde_json::Result<String> {
     let mut whole: Map<String, Value> = serde_json::from_str(cluster)?;
-    let (mut done, mut rows) = (Vec::new(), Vec::new());
+    let (mut done, mut rows) = (HashSet::new(), Vec::new());
     for node in nodes {
         let part: NodePart = serde_json::from_str(node)?;
         // The user may have named one node twice, so skip a part that repeats an earlier one.

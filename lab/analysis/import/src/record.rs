@@ -41,6 +41,8 @@ pub struct Problem {
     pub message: String,
     /// Advice on how to fix it.
     pub hint: String,
+    /// Whether the input as a whole is too large, so that no single object is at fault.
+    pub(crate) is_past_limit: bool,
 }
 
 impl Problem {
@@ -49,6 +51,14 @@ impl Problem {
             place: place.into(),
             message: message.into(),
             hint: hint.to_owned(),
+            is_past_limit: false,
+        }
+    }
+
+    pub(crate) fn past_limit(place: impl Into<String>, message: impl Into<String>) -> Self {
+        Self {
+            is_past_limit: true,
+            ..Self::new(place, message, "pass only the listings of one cluster")
         }
     }
 }

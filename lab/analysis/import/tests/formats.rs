@@ -305,3 +305,41 @@ fn half_a_zip_is_to_be_copied_again() {
     );
     assert_eq!(problem.hint, "copy it again");
 }
+
+#[test]
+fn a_cluster_with_too_many_roles_is_refused_by_that_limit() {
+    let roles = (0..8_192).map(|number| format!("g{number},oak,Online\n"));
+    let more = format!("Name,OwnerNode,State\n{}", String::from_iter(roles));
+    let problem = lab_of(&[TABLES.into(), more.into()]).unwrap_err();
+    assert!(problem.message.contains("at most 8192 roles"), "{problem}");
+}
+
+#[test]
+fn input_that_would_fill_the_memory_is_refused_by_its_limit() {
+    let (values, long) = ("more than 5000000 values", "x".repeat(500_000));
+    let repeated = "<Ref RefId=\"1\"/>".repeat(700);
+    let object = format!("<Obj RefId=\"1\"><MS><S N=\"{long}\"/></MS></Obj>");
+    for (text, limit) in [
+        (format!("[{{\"a\":[{}1]}}]", "1,".repeat(5_000_000)), values),
+        (format!("<Objs>{object}{repeated}</Objs>"), values),
+        (format!("Name,{long}\n{}", "a,b\n".repeat(700)), values),
+        (format!("{}\n", long.repeat(3)), "more than 1 MiB"),
+        ("{\"looksalive\":6}".repeat(60_000), "1000000 objects"),
+    ] {
+        let problem = lab_of(&[text.into()]).unwrap_err();
+        assert!(problem.message.contains(limit), "{problem}");
+    }
+}
+
+#[test]
+fn the_services_of_a_large_cluster_are_written_once() {
+    let nodes = (0..50).map(|number| format!("n{number},Up,Node\n"));
+    let services = (0..200).map(|number| format!("s{number},Online,Main Ledger,Generic Service\n"));
+    let nodes = format!("Name,State,Type\n{}", String::from_iter(nodes));
+    let services = format!(
+        "Name,State,OwnerGroup,ResourceType\n{}",
+        String::from_iter(services)
+    );
+    let lab = lab_of(&[TABLES.into(), nodes.into(), services.into()]).unwrap();
+    assert_eq!(lab.matches("sleep 31536000").count(), 200);
+}

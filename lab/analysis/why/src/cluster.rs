@@ -15,12 +15,17 @@ use crate::objects::member_numbers;
 /// If the files describe no cluster, a note in `logs` gives the reason.
 pub fn listed_cluster(logs: &mut Logs) -> Option<Simulated> {
     let (mut labs, mut listings, mut unrelated) = (Vec::new(), Vec::new(), Vec::new());
+    let mut tally = import::Tally::default();
     for (index, bytes) in std::mem::take(&mut logs.others) {
+        let before = tally;
         let name = logs.files[index].name.clone();
         let input = Input { name, bytes };
-        match import::is_listing(&input).then(|| Parsed::of(&input, &logs.code_page)) {
+        match import::is_listing(&input).then(|| Parsed::of(&input, &logs.code_page, &mut tally)) {
             None => labs.push((index, input)),
-            Some(parsed) if parsed.is_unrelated() => unrelated.push(index),
+            Some(parsed) if parsed.is_unrelated() => {
+                tally = before;
+                unrelated.push(index);
+            }
             Some(parsed) => listings.push((index, parsed)),
         }
     }

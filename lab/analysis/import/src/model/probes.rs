@@ -1,5 +1,7 @@
 //! Finds the networks behind a load balancer, and the addresses in Azure that need one.
 
+use std::collections::BTreeSet;
+
 use admin_api::snapshot::ResourceInfo;
 use admin_api::{GroupState, Value};
 use base::restype::{PROBE_PORT, ResourceKind};
@@ -53,10 +55,9 @@ impl Model {
     /// balancer, with which the other roles would be down before any failure.
     pub(super) fn check_mixed_networks(&mut self) {
         let probed = self.addresses_of_roles().filter(|it| port(it) > Some(0));
-        let mixed = probed
-            .filter_map(network)
-            .filter(|it| !self.is_balanced(it));
-        for name in Vec::from_iter(mixed) {
+        let mut mixed = BTreeSet::from_iter(probed.filter_map(network));
+        mixed.retain(|name| !self.is_balanced(name));
+        for name in mixed {
             let text = "outages lack the 10 to 15 s of a load balancer, as not every address here \
                         has a ProbePort";
             self.notes.add_caveat(NoteKind::NotModelled, text, &name);
@@ -72,12 +73,12 @@ impl Model {
 
     /// Returns the IPv4 addresses of the roles that run.
     fn addresses_of_roles(&self) -> impl Iterator<Item = &ResourceInfo> {
-        let runs = |role| {
-            self.snapshot
-                .group(role)
-                .is_some_and(|it| it.state != GroupState::Offline)
-        };
+        let groups = self.snapshot.groups.iter();
+        let running = groups.filter(|group| group.state != GroupState::Offline);
+        let running = BTreeSet::from_iter(running.map(|group| &group.name));
         let all = self.snapshot.resources.iter();
-        all.filter(move |it| !it.core && kind_of(it) == ResourceKind::IpAddress && runs(&it.group))
+        all.filter(move |it| {
+            !it.core && kind_of(it) == ResourceKind::IpAddress && running.contains(&it.group)
+        })
     }
 }

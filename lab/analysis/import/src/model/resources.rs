@@ -71,7 +71,9 @@ impl Model {
     /// Removes the offline addresses of other subnets that nothing depends on. In a lab they would
     /// fail at the role's start, and no client gains from them.
     pub(super) fn omit_loose_addresses(&mut self) {
-        let owner = |role: &String| self.snapshot.group(role)?.owner.as_deref();
+        let groups = self.snapshot.groups.iter();
+        let owners = BTreeMap::from_iter(groups.map(|group| (&group.name, &group.owner)));
+        let owner = |role: &String| owners.get(role)?.as_deref();
         let by_group = self.resources_by_group();
         let is_loose = |it: &&ResourceInfo| {
             let mut providers = by_group[it.group.as_str()]

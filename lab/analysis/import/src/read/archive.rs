@@ -57,7 +57,7 @@ fn unpack(_: &str, _: impl Read + Seek) -> std::io::Result<Vec<Input>> {
 
 #[cfg(feature = "zip")]
 fn unpack(name: &str, file: impl Read + Seek) -> std::io::Result<Vec<Input>> {
-    use super::INPUT_BYTES_MAX;
+    use crate::INPUT_BYTES_MAX;
     const FILES_MAX: usize = 1_000;
 
     let too_much = || {

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use admin_api::Value;
 use quick_xml::events::{BytesStart, Event};
 
+use crate::limits::Tally;
 use crate::record::{Lines, Listing, Place, Problem, Record};
 
 /// The maximum nesting of elements; `Export-Clixml` needs 4 for each level of its `-Depth`.
@@ -79,20 +80,40 @@ impl<'a> Known<'a> {
         )
     }
 
-    fn record(&self, object: &'a Element, place: Place) -> Record {
-        let value = |it| match self.resolve(it).items() {
-            Some(items) => Value::Texts(items.iter().map(|it| self.text(it)).collect()),
-            None => Value::Text(self.text(it)),
+    /// Counts each value as it is made, since references can repeat a long one without end.
+    fn record(
+        &self,
+        object: &'a Element,
+        place: Place,
+        tally: &mut Tally,
+    ) -> Result<Record, Problem> {
+        tally.add_object(&place)?;
+        let mut counted = |name: &str, text: String| {
+            tally.add_value(name.len() + text.len(), &place)?;
+            Ok(text)
         };
-        let fields = object
-            .properties()
-            .map(|it| (it.name.clone(), value(it)))
-            .collect();
-        Record { place, fields }
+        let mut fields = Vec::new();
+        for property in object.properties() {
+            let value = if let Some(items) = self.resolve(property).items() {
+                counted(&property.name, String::new())?;
+                let texts = items.iter().map(|item| counted("", self.text(item)));
+                Value::Texts(texts.collect::<Result<_, Problem>>()?)
+            } else {
+                Value::Text(counted(&property.name, self.text(property))?)
+            };
+            fields.push((property.name.clone(), value));
+        }
+        Ok(Record { place, fields })
     }
 }
 
-pub(super) fn listings(text: &str, first: &Place) -> Result<Vec<Listing>, Problem> {
+pub(super) fn listings(
+    text: &str,
+    first: &Place,
+    tally: &mut Tally,
+) -> Result<Vec<Listing>, Problem> {
+    let elements = text.matches('<').count() - text.matches("</").count();
+    tally.check_room(elements, first)?;
     let (document, mut known) = (parse(text, first)?, Known(BTreeMap::new()));
     known.learn(&document);
     let tops = document.children.iter().flat_map(|it| &it.children);
@@ -102,11 +123,14 @@ pub(super) fn listings(text: &str, first: &Place) -> Result<Vec<Listing>, Proble
         let object = known.resolve(element);
         let (origin, record) = (
             known.type_of(object),
-            known.record(object, lines.place(element.offset)),
+            known.record(object, lines.place(element.offset), tally)?,
         );
         match found.last_mut().filter(|it| it.origin == origin) {
             Some(listing) => listing.records.push(record),
-            None => found.push(Listing::new(origin, vec![record])),
+            None => {
+                tally.add_value(origin.as_ref().map_or(0, String::len), &record.place)?;
+                found.push(Listing::new(origin, vec![record]));
+            }
         }
     }
     Ok(found)
@@ -147,7 +171,11 @@ fn take(open: &mut Vec<Element>, event: &Event<'_>, offset: usize) {
     let Some(parent) = open.last_mut() else {
         return;
     };
-    parent.children.extend(closed);
+    if let Some(mut closed) = closed {
+        // Most elements have one child, and a vector reserves room for four.
+        closed.children.shrink_to_fit();
+        parent.children.push(closed);
+    }
     match event {
         Event::Text(text) => parent.text += &String::from_utf8_lossy(text),
         Event::GeneralRef(name) => {

@@ -6,6 +6,7 @@ use tables::Header;
 use super::lines::{counts_rows, is_like_row};
 use super::text::{command, property};
 use crate::kind::are_known_columns;
+use crate::limits::Tally;
 use crate::record::{Listing, Place, Problem, Record};
 
 /// Returns the header, if the text is a CSV file and not a table among other text.
@@ -68,6 +69,7 @@ pub(super) fn listings(
     text: &str,
     header: &Header<'_>,
     first: &Place,
+    tally: &mut Tally,
 ) -> Result<Vec<Listing>, Problem> {
     let origins = text.lines().take(header.line).filter_map(type_in);
     let mut found = Vec::from_iter(origins.map(|origin| Listing::new(Some(origin), Vec::new())));
@@ -88,9 +90,8 @@ pub(super) fn listings(
         } else if names.is_empty() {
             names = tables::names(&cells);
         } else if tables::names(&cells) != names {
-            listing
-                .records
-                .push(record(&names, cells, first.at_line(line))?);
+            let record = record(&names, cells, first.at_line(line))?;
+            listing.records.push(tally.add(record)?);
         }
     }
     if found.is_empty() && listing.origin.is_none() && listing.records.is_empty() {

@@ -5,6 +5,7 @@ use super::lines::Line;
 use super::table::misfit;
 use super::text::{command, value};
 use crate::kind::are_known_columns;
+use crate::limits::Tally;
 use crate::record::{Place, Problem, Record};
 
 /// The column names and the separator of a table.
@@ -41,6 +42,7 @@ impl Grid {
         &self,
         lines: &[Line],
         first: &Place,
+        tally: &mut Tally,
     ) -> Result<(Vec<Record>, usize), Problem> {
         let is_row = |line: &&Line| {
             is_rule(&line.text)
@@ -60,7 +62,7 @@ impl Grid {
                 return Err(misfit(&place));
             }
             let fields = self.names.iter().cloned().zip(cells.into_iter().map(value));
-            Ok(Record {
+            tally.add(Record {
                 place,
                 fields: fields.collect(),
             })

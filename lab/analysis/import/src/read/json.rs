@@ -7,7 +7,11 @@ use admin_api::Value;
 use serde_json::Value as Json;
 use serde_json::value::RawValue;
 
+use crate::limits::Tally;
 use crate::record::{Lines, Listing, Place, Problem, Record, USE_COLLECTOR};
+
+/// The characters that stand before a value.
+pub(super) const MARKS: [char; 3] = [',', '[', '{'];
 
 /// The key under which the collector writes the version of its document.
 const VERSION: &str = "looksalive";
@@ -54,17 +58,24 @@ pub(super) fn broken(first: &Place, why: &serde_json::Error) -> Problem {
 
 /// Parses a sequence of JSON documents. Each is an object, a list of objects, or a map of such
 /// lists.
-pub(super) fn listings(text: &str, first: &Place) -> Result<Vec<Listing>, Problem> {
+pub(super) fn listings(
+    text: &str,
+    first: &Place,
+    tally: &mut Tally,
+) -> Result<Vec<Listing>, Problem> {
+    tally.check_marks(text, &MARKS, first)?;
     let (mut lines, mut found) = (Lines::new(text, first), Vec::new());
     let offset = |part: &RawValue| part.get().as_ptr().addr() - text.as_ptr().addr();
     for document in serde_json::Deserializer::from_str(text).into_iter::<&RawValue>() {
         let (version, mut sections) =
             sections(document.map_err(|why| broken(first, &why))?, first)?;
-        found.extend(missing(version, &sections));
+        let missing = missing(version, &sections);
+        (0..missing.len() + sections.len()).try_for_each(|_| tally.add_object(first))?;
+        found.extend(missing);
         sections.sort_by_key(|(_, it)| offset(it));
         for (origin, section) in sections {
             let objects = serde_json::from_str(section.get()).unwrap_or_else(|_| vec![section]);
-            let record = |it: &RawValue| record(it, lines.place(offset(it)));
+            let record = |it: &RawValue| tally.add(record(it, lines.place(offset(it)))?);
             let records = objects.into_iter().map(record).collect::<Result<_, _>>()?;
             found.push(Listing {
                 is_collected: version > 0,

@@ -11,15 +11,15 @@ mod table;
 mod text;
 mod wrapping;
 
+use std::borrow::Cow;
+
 use admin_api::Snapshot;
 use encoding::CodePage;
 
 use crate::kind::Kind;
+use crate::limits::{INPUT_BYTES_MAX, Tally, check_lines};
 use crate::notes::Notes;
 use crate::record::{Listing, Place, Problem};
-
-/// The maximum size of an input file in bytes. `Export-Clixml` takes about 4 KiB for each resource.
-pub const INPUT_BYTES_MAX: usize = 256 << 20;
 
 /// A file with listings.
 #[derive(Clone, Debug)]
@@ -69,9 +69,9 @@ pub(crate) enum Content {
 impl Parsed {
     /// Parses a file of any supported format. An error is kept until the files are combined.
     #[must_use]
-    pub fn of(input: &Input, code_page: &CodePage) -> Self {
+    pub fn of(input: &Input, code_page: &CodePage, tally: &mut Tally) -> Self {
         let mut notes = Notes::default();
-        let content = Content::of(input, code_page, &mut notes);
+        let content = Content::of(input, code_page, tally, &mut notes);
         Self { content, notes }
     }
 
@@ -85,7 +85,12 @@ impl Parsed {
 }
 
 impl Content {
-    fn of(input: &Input, code_page: &CodePage, notes: &mut Notes) -> Result<Self, Problem> {
+    fn of(
+        input: &Input,
+        code_page: &CodePage,
+        tally: &mut Tally,
+        notes: &mut Notes,
+    ) -> Result<Self, Problem> {
         let text = decode(
             &input.bytes[..input.bytes.len().min(INPUT_BYTES_MAX)],
             code_page,
@@ -111,6 +116,7 @@ impl Content {
             line: 1,
         };
         if is_snapshot(&text) {
+            tally.check_marks(&text, &json::MARKS, &first)?;
             let snapshot = serde_json::from_str(&text).map_err(|why| json::broken(&first, &why))?;
             return Ok(Self::Snapshot(snapshot, input.name.clone()));
         }
@@ -118,7 +124,7 @@ impl Content {
             let name = code_page.name().replace("windows", "Windows");
             notes.assume(&format!("not Unicode, so read as {name}"), &input.name);
         }
-        listings(&text, &first, notes).map(Self::Listings)
+        listings(&text, &first, tally, notes).map(Self::Listings)
     }
 }
 
@@ -171,28 +177,45 @@ fn is_validation_report(text: &str) -> bool {
     }
 }
 
-fn listings(text: &str, first: &Place, notes: &mut Notes) -> Result<Vec<Listing>, Problem> {
+fn listings(
+    text: &str,
+    first: &Place,
+    tally: &mut Tally,
+    notes: &mut Notes,
+) -> Result<Vec<Listing>, Problem> {
     let head = text.trim_start();
     match () {
         () if head.starts_with("<Objs")
             || head.starts_with("<?xml")
             || head.starts_with("#< CLIXML") =>
         {
-            clixml::listings(text, first)
+            clixml::listings(text, first, tally)
         }
-        () if json::is_json(head) => json::listings(text, first),
-        () => match csv::header(text) {
-            Some(header) => csv::listings(text, &header, first),
-            None => text::listings(text, first, notes),
-        },
+        () if json::is_json(head) => json::listings(text, first, tally),
+        () => {
+            tally.check_marks(text, &['\n', ',', ';', '\t', '|'], first)?;
+            check_lines(text, first)?;
+            match csv::header(text) {
+                Some(header) => csv::listings(text, &header, first, tally),
+                None => text::listings(text, first, tally, notes),
+            }
+        }
     }
 }
 
 /// Decodes a file, with `\n` as line end.
-fn decode(bytes: &[u8], code_page: &CodePage) -> String {
+fn decode<'b>(bytes: &'b [u8], code_page: &CodePage) -> Cow<'b, str> {
+    let mut text = code_page.decode(bytes);
     // Concatenated files have a byte order mark each.
-    let text = code_page.decode(bytes).replace('\u{feff}', "");
-    text.replace("\r\r\n", "\n")
-        .replace("\r\n", "\n")
-        .replace('\r', "\n")
+    for (old, new) in [
+        ("\u{feff}", ""),
+        ("\r\r\n", "\n"),
+        ("\r\n", "\n"),
+        ("\r", "\n"),
+    ] {
+        if text.contains(old) {
+            text = text.replace(old, new).into();
+        }
+    }
+    text
 }

@@ -6,6 +6,7 @@ use super::lines::Line;
 use super::text::{command, value};
 use super::wrapping::join;
 use crate::kind::is_state;
+use crate::limits::Tally;
 use crate::record::{Place, Problem, Record};
 
 /// Columns that no row leaves empty, unless it continues the row above.
@@ -68,6 +69,7 @@ impl Table {
         &self,
         lines: &[Line],
         first: &Place,
+        tally: &mut Tally,
     ) -> Result<(Vec<Record>, usize), Problem> {
         let (mut rows, length) = (Vec::<(Place, Vec<String>)>::new(), self.length(lines));
         let mut printed = Vec::new();
@@ -76,6 +78,8 @@ impl Table {
             .filter(|it| !it.text.trim().is_empty())
         {
             let place = first.at_line(line.number);
+            // Even a short line has a cell in each column.
+            tally.check_room((printed.len() + 1).saturating_mul(self.names.len()), &place)?;
             printed.push((self.cells(&line.text).ok_or_else(|| misfit(&place))?, place));
         }
         let last = printed.iter().filter_map(|it| it.0.last());
@@ -97,7 +101,8 @@ impl Table {
                 .zip(cells.into_iter().map(value))
                 .collect(),
         };
-        Ok((rows.into_iter().map(record).collect(), length))
+        let records = rows.into_iter().map(|row| tally.add(record(row)));
+        Ok((records.collect::<Result<_, _>>()?, length))
     }
 
     /// Returns the number of lines of the table. An empty line ends it, unless another row follows.

@@ -7,12 +7,14 @@ use super::lines::{self, Line};
 use super::table::Table;
 use super::wrapping;
 use crate::kind::Kind;
+use crate::limits::Tally;
 use crate::notes::Notes;
 use crate::record::{Listing, NOT_UNDERSTOOD, Place, Problem, Record};
 
 pub(super) fn listings(
     text: &str,
     first: &Place,
+    tally: &mut Tally,
     notes: &mut Notes,
 ) -> Result<Vec<Listing>, Problem> {
     let lines = lines::of(text);
@@ -22,9 +24,10 @@ pub(super) fn listings(
     while let Some(line) = rest.first() {
         let mut used = 1;
         if let Some(typed) = command(&line.text) {
+            tally.add_object(&first.at_line(line.number))?;
             let origin = Some(typed.to_owned()).filter(|it| !it.is_empty());
             found.push(Listing::new(origin, Vec::new()));
-        } else if let Some(table) = table_at(rest, first) {
+        } else if let Some(table) = table_at(rest, first, tally) {
             let records;
             (records, used) = table?;
             add(&mut found, records, false);
@@ -34,7 +37,7 @@ pub(super) fn listings(
             unread
                 .into_iter()
                 .for_each(|it| notes.doubt(NOT_UNDERSTOOD, &place(it)));
-            add(&mut found, vec![record], true);
+            add(&mut found, vec![tally.add(record)?], true);
         } else if !line.text.trim().is_empty() {
             let silent = found.last_mut().filter(|it| it.records.is_empty());
             silent.into_iter().for_each(|it| it.has_failed = true);
@@ -54,9 +57,13 @@ pub(super) fn listings(
 
 /// Reads the table that begins at the first line, if there is one. Returns its rows, and its length
 /// in lines.
-fn table_at(lines: &[Line], first: &Place) -> Option<Result<(Vec<Record>, usize), Problem>> {
-    let grid = Grid::at(lines).map(|grid| grid.read(lines, first));
-    grid.or_else(|| Some(Table::at(lines)?.read(lines, first)))
+fn table_at(
+    lines: &[Line],
+    first: &Place,
+    tally: &mut Tally,
+) -> Option<Result<(Vec<Record>, usize), Problem>> {
+    let grid = Grid::at(lines).map(|grid| grid.read(lines, first, tally));
+    grid.or_else(|| Some(Table::at(lines)?.read(lines, first, tally)))
 }
 
 /// Returns the typed command, if the line is a prompt or a command.

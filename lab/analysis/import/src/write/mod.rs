@@ -10,6 +10,7 @@ use std::collections::BTreeMap;
 use admin_api::snapshot::{FaultDomainInfo, NodeInfo, ResourceInfo};
 use admin_api::{FaultDomainKind, Value};
 use base::restype::{ResourceKind, Runner};
+use lab_file::Rule;
 use lab_file::write::{Yaml, list, map, raw, text};
 use top::api::Object;
 
@@ -24,6 +25,10 @@ pub use test_plan::{HEALTH_STEP, OPERATOR, PlanClient, TestPlan, WrittenPlan, us
 /// The names of the witness's endpoint and of the router in the lab file.
 const WITNESS: &str = "witness";
 const ROUTER: &str = "wan";
+/// The most services that are listed under the nodes, all together. More stand once in the profile
+/// [`PROFILE`], or else a large cluster would exceed the values that a lab file may have.
+const SERVICE_LINES_MAX: usize = 10_000;
+const PROFILE: &str = "member";
 
 impl Model {
     /// Returns the lab file. Its scenario brings the cluster into the listed state, and then powers
@@ -94,6 +99,10 @@ impl Model {
     /// Reports an error in the generated lab file at the listed object that caused it, because the
     /// user has not seen that file.
     fn blame(&self, error: &lab_file::Diagnostic, source: &lab_file::Source) -> Problem {
+        let message = format!("{}{}", crate::odd_roles::NO_LAB, error.message);
+        if matches!(error.rule, Rule::TooLarge | Rule::TooManyValues) {
+            return Problem::past_limit("the input", message);
+        }
         let (line, snapshot) = (
             source.slice(source.line_span(error.span.start)),
             &self.snapshot,
@@ -112,7 +121,6 @@ impl Model {
         let place = named
             .or(all.clone().next_back())
             .map_or("the input", |it| it.1);
-        let message = format!("{}{}", crate::odd_roles::NO_LAB, error.message);
         Problem::new(
             place,
             message,
@@ -156,7 +164,15 @@ impl Model {
         );
         lab.put(&format!("routers.{ROUTER}.joins"), list(&self.routed));
 
+        // Not under `defaults`, so that a user can append that key.
         let services = self.services();
+        let is_shared = services.len() * snapshot.nodes.len() > SERVICE_LINES_MAX;
+        let services = if is_shared {
+            lab.put(&format!("profiles.{PROFILE}.services"), map(services));
+            ("profile", raw(PROFILE))
+        } else {
+            ("services", map(services))
+        };
         lab.put(
             "nodes",
             map(snapshot
@@ -187,22 +203,17 @@ impl Model {
 
     /// Returns the services that all nodes get, because a generic service needs to be installed to
     /// come online.
-    fn services(&self) -> Yaml {
+    fn services(&self) -> BTreeMap<String, Yaml> {
         let service = |it: &ResourceInfo| match kind_of(it).runner() {
             Runner::Service { name, .. } => {
                 Some((it.private.get(name)?.to_string(), text("sleep 31536000")))
             }
             _ => None,
         };
-        map(self
-            .snapshot
-            .resources
-            .iter()
-            .filter_map(service)
-            .collect::<BTreeMap<_, _>>())
+        self.snapshot.resources.iter().filter_map(service).collect()
     }
 
-    fn node(&self, node: &NodeInfo, services: &Yaml, setter: &mut Setter) -> Yaml {
+    fn node(&self, node: &NodeInfo, (key, services): &(&str, Yaml), setter: &mut Setter) -> Yaml {
         let own = self
             .snapshot
             .interfaces
@@ -215,8 +226,7 @@ impl Model {
                 map(own.map(|it| (&it.network, raw(&it.address)))),
             ),
         ]);
-        // Not under `defaults`, so that a user can append that key.
-        keys.put("services", services.clone());
+        keys.put(key, services.clone());
         for above in self.domains_above(&node.name) {
             keys.put(
                 if above.kind == FaultDomainKind::Site {

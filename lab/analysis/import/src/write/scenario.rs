@@ -113,6 +113,8 @@ impl Model {
         for group in self.running().filter(|it| !starts_by_itself(it)) {
             steps.push(act("online", [("group", &group.name)]));
         }
+        let has_volumes = self.snapshot.resources.iter().any(|it| it.shared_volume);
+        let follows_volumes = has_volumes && !self.snapshot.fault_domains.is_empty();
         let names: Vec<&String> = self.running().map(|it| &it.name).collect();
         steps.extend((!names.is_empty()).then(|| wait_for(is("group", list(names), "online"))));
         for group in self
@@ -124,8 +126,11 @@ impl Model {
             let own = resources
                 .get(group.name.as_str())
                 .map_or(&[][..], Vec::as_slice);
-            let is_placed =
-                own.iter().any(|it| kind_of(it).is_replicated()) || self.starts_on_owner(group);
+            // The cluster spreads shared volumes over its nodes, and virtual machines follow them
+            // to their site.
+            let is_drawn = follows_volumes || own.iter().any(|it| it.shared_volume);
+            let is_placed = own.iter().any(|it| kind_of(it).is_replicated())
+                || (!is_drawn && self.starts_on_owner(group));
             steps.extend(
                 group
                     .owner
@@ -153,11 +158,7 @@ impl Model {
             .preferred_owners
             .first()
             .is_none_or(|it| Some(it) == group.owner.as_ref());
-        is_last
-            && is_first
-            && !is_steered
-            && !(has_sites && self.has_preferred_site(group))
-            && !self.has_volume(group)
+        is_last && is_first && !is_steered && !(has_sites && self.has_preferred_site(group))
     }
 
     fn has_preferred_site(&self, group: &GroupInfo) -> bool {
@@ -167,14 +168,6 @@ impl Model {
                 it.get("PreferredSite")
                     .is_some_and(|it| !it.to_string().is_empty())
             })
-    }
-
-    /// Returns whether shared volumes affect where a group starts: the cluster spreads volumes over
-    /// its nodes, and virtual machines follow them to their site.
-    fn has_volume(&self, group: &GroupInfo) -> bool {
-        let has_sites = !self.snapshot.fault_domains.is_empty();
-        let mut volumes = self.snapshot.resources.iter().filter(|it| it.shared_volume);
-        volumes.any(|it| has_sites || it.group == group.name)
     }
 
     /// Returns the steps that remove the possible owners which the lab file gives a resource: the
