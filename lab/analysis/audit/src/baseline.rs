@@ -45,6 +45,8 @@ pub(crate) struct Role {
     /// shared volume.
     pub(crate) has_storage: bool,
     pub(crate) copies: Copies,
+    /// The networks of its addresses.
+    pub(crate) networks: Vec<String>,
     /// The role's resources that are online before the failure.
     needs: BTreeSet<ResourceId>,
     /// The role's names as a client has resolved them before the failure.
@@ -182,8 +184,8 @@ impl Baseline {
                 .filter(|_| !plan.products.machines.is_empty())
                 .map(isolation)
                 .unwrap_or_default(),
+            roles: roles(&session, subject, snapshot.as_ref()),
             snapshot,
-            roles: roles(&session, subject),
             degraded_pool: model.and_then(|it| it.degraded_pool.clone()),
             grown: None,
             session: Mutex::new(session),
@@ -318,7 +320,21 @@ fn isolation(snapshot: &Snapshot) -> Duration {
         .min(ISOLATION_MAX)
 }
 
-fn roles(session: &Session, subject: &Subject) -> BTreeMap<GroupId, Role> {
+fn networks_by_role(snapshot: &Snapshot) -> BTreeMap<&String, Vec<String>> {
+    let mut networks = BTreeMap::<_, Vec<_>>::new();
+    for resource in &snapshot.resources {
+        let own = resource.private.get("Network").map(ToString::to_string);
+        networks.entry(&resource.group).or_default().extend(own);
+    }
+    networks
+}
+
+fn roles(
+    session: &Session,
+    subject: &Subject,
+    snapshot: Option<&Snapshot>,
+) -> BTreeMap<GroupId, Role> {
+    let networks = snapshot.map(networks_by_role).unwrap_or_default();
     let (model, observer) = (&session.world().plan.model, session.observer());
     let machines = &session.world().plan.products.machines;
     let role = |(id, settings): (&GroupId, &top::rcm::model::GroupSettings)| {
@@ -358,6 +374,7 @@ fn roles(session: &Session, subject: &Subject) -> BTreeMap<GroupId, Role> {
                     || machines.get(&id).is_some_and(|it| it.volume.is_some())
             }),
             copies: Copies::of(subject, *id, session.world(), observer.quorate()),
+            networks: networks.get(&settings.name).cloned().unwrap_or_default(),
             names: online()
                 .filter_map(|it| CachedName::of(session.world(), it.1))
                 .collect(),

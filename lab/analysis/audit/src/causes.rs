@@ -127,7 +127,7 @@ impl Harm<'_> {
     /// Returns why a role stays down, if no setting could prevent that.
     pub(crate) fn unavoidable(&self, role: GroupId) -> Option<Cause<'static>> {
         let is_common = |network: &String| self.members().all(|it| self.is_attached(it, network));
-        let networks = self.networks_of(role);
+        let networks = &self.baseline.roles[&role].networks;
         match () {
             () if self.baseline.roles[&role].has_storage && self.failure.has(&[Array]) => {
                 Some(ONE_ARRAY)
@@ -160,7 +160,7 @@ impl Harm<'_> {
         let takes_array = self
             .losses()
             .any(|it| self.baseline.array.is_among(&it.nodes, it.kind == Site));
-        let networks = self.networks_of(role);
+        let networks = &self.baseline.roles[&role].networks;
         let can_serve = |node: &String| networks.iter().any(|it| self.reaches(node, it));
         let copies = &self.baseline.roles[&role].copies;
         let stays = |node: &&String| !self.losses().any(|it| it.nodes.contains(node));
@@ -265,13 +265,5 @@ impl Harm<'_> {
         self.is_attached(node, network)
             && !self.is_down(network)
             && !self.failure.parts.iter().any(takes_it)
-    }
-
-    /// Returns the networks in which a role has an address.
-    fn networks_of(&self, role: GroupId) -> Vec<String> {
-        let resources = self.baseline.snapshot.iter().flat_map(|it| &it.resources);
-        let own = resources.filter(|it| it.group == self.baseline.roles[&role].name);
-        own.filter_map(|it| Some(it.private.get("Network")?.to_string()))
-            .collect()
     }
 }

@@ -161,7 +161,8 @@ impl Diagnosis {
             roles,
         });
         open.stops = false;
-        open.roles.retain(|it| left.roles.contains(it));
+        let left = BTreeSet::from_iter(&left.roles);
+        open.roles.retain(|it| left.contains(it));
         true
     }
 

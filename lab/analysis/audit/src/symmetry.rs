@@ -217,6 +217,8 @@ fn groups_by_owner(
         .iter()
         .map(|it| (&it.name, &it.properties))
         .collect();
+    let grown = baseline.grown.iter().flat_map(|it| &it.lab.cluster.groups);
+    let grown = BTreeMap::from_iter(grown.map(|group| (&group.name, group)));
     let mut owned = BTreeMap::<String, Vec<_>>::new();
     for (id, settings) in &plan.model.groups {
         let seen = observer.group(*id);
@@ -230,10 +232,7 @@ fn groups_by_owner(
                 observer.resource(it).state(),
             )
         });
-        let grown = baseline
-            .grown
-            .as_ref()
-            .and_then(|it| it.lab.group(&settings.name));
+        let grown = grown.get(&settings.name);
         let in_use = grown.map(|it| Vec::from_iter(it.resources.iter().map(|it| it.memory_bytes)));
         let is_role = baseline.roles.contains_key(id);
         let shape = format!(

@@ -30,6 +30,10 @@ impl Written {
         if memchr::memmem::rfind(self.0.as_bytes(), value.as_bytes()).is_some() {
             return value;
         }
+        // Lines that are plain as they stand spell nothing in another way.
+        if self.0.is_ascii() && memchr::memmem::find(self.0.as_bytes(), b"  ").is_none() {
+            return value;
+        }
         let starts = self.0.char_indices().rev();
         let mut starts = starts.filter(|(_, letter)| plain_letter(*letter, '"').is_some());
         starts

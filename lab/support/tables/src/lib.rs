@@ -76,6 +76,12 @@ pub fn names(cells: &[String]) -> Vec<String> {
 /// Splits one row, which may span lines, into its trimmed cells.
 #[must_use]
 pub fn cells(row: &str, separator: u8) -> Vec<String> {
+    // Building a CSV reader takes far longer than a row without quotes.
+    if !row.contains(['"', '\r', '\n', '\u{feff}']) {
+        let cells = row.split(char::from(separator)).map(str::trim);
+        let is_blank = cells.clone().all(str::is_empty);
+        return cells.filter(|_| !is_blank).map(str::to_owned).collect();
+    }
     rows(row, separator)
         .next()
         .map_or_else(Vec::new, |(_, cells)| cells)

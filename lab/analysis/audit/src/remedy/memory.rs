@@ -47,6 +47,7 @@ impl Search<'_> {
 
     fn hosts(&self, baseline: &Baseline) -> BTreeMap<&String, Host> {
         let lab = &baseline.lab;
+        let groups = BTreeMap::from_iter(lab.cluster.groups.iter().map(|it| (&it.name, it)));
         let host = |node: &String| {
             let own = self
                 .baseline
@@ -54,7 +55,7 @@ impl Search<'_> {
                 .values()
                 .filter(|it| it.owner.as_ref() == Some(node));
             let sizes = own.filter_map(|role| {
-                let resources = lab.group(&role.name)?.resources.iter();
+                let resources = groups.get(&role.name)?.resources.iter();
                 Some(resources.filter_map(|it| it.memory_bytes).sum::<u64>())
             });
             let sizes = Vec::from_iter(sizes);

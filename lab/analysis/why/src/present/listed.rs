@@ -137,8 +137,12 @@ pub(crate) fn add_ownerless(logs: &Logs, listing: &Snapshot, down: &mut Vec<Down
     let online = logs.facts.iter().filter(|it| is_online(it));
     let hosts =
         BTreeMap::from_iter(online.filter_map(|it| it.role.as_deref().zip(it.node.as_deref())));
+    let mut by_role = BTreeMap::<_, Vec<_>>::new();
+    for resource in &listing.resources {
+        by_role.entry(&resource.group).or_default().push(resource);
+    }
     let roles = listing.groups.iter().filter(|role| {
-        let resources = resources_of(listing, &role.name);
+        let resources = by_role.get(&role.name).into_iter().flatten();
         role.state == GroupState::Online
             && !role.core
             && !nodes
