@@ -19,6 +19,7 @@ use crate::terminal::exit::Exit;
 use crate::terminal::format::{Format, VerdictFormat};
 use crate::terminal::github::{self, Finding, Level};
 use crate::terminal::output;
+use crate::terminal::progress::during;
 
 /// Version of the JSON that the command prints.
 const FORMAT_VERSION: u32 = 1;
@@ -51,7 +52,9 @@ impl Check {
         let mut exit = Exit::Good;
         let mut documents = Vec::new();
         for path in &self.files {
-            let mut outcome = built_in::read(path, &self.variables).map(|it| self.on_backend(it));
+            let mut outcome = during("checking", || {
+                built_in::read(path, &self.variables).map(|it| self.on_backend(it))
+            });
             if let (Ok(checked), Some(it)) = (&mut outcome, refusals.remove(path)) {
                 checked.refuse(None, it.why, &it.changes);
                 checked.upgrade = None;
@@ -204,7 +207,7 @@ fn warn(advice: &[String]) {
 }
 
 fn read(path: &Path, variables: &Variables, waived: Option<lab_file::Rule>) -> Option<Checked> {
-    match built_in::read(path, variables) {
+    match during("checking", || built_in::read(path, variables)) {
         Ok(mut checked) => {
             checked.diagnostics.retain(|it| Some(it.rule) != waived);
             output::diagnostics(&checked);

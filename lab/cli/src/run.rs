@@ -33,6 +33,7 @@ use crate::terminal::exit::Exit;
 use crate::terminal::format::{Format, VerdictFormat};
 use crate::terminal::output;
 use crate::terminal::output::files::{self, Kind};
+use crate::terminal::progress::{during, with_line};
 use crate::{check, real};
 
 /// The seed if neither the command line nor the lab file names one.
@@ -243,7 +244,9 @@ impl Run {
             annotated::tell(file, &report)?;
         }
         if let Some(folder) = folder {
-            folder::write(folder, &report, &wanted)?;
+            during("writing the report", || {
+                folder::write(folder, &report, &wanted)
+            })?;
         }
         let crash_state = report.crash_state.as_ref();
         if crash_state.is_some_and(|it| it.images.is_some()) {
@@ -331,7 +334,7 @@ fn open(lab: Lab, seed: u64, is_recorded: bool) -> anyhow::Result<sim::Session> 
         true => page::recording::sim_options(&lab, seed),
         false => Options::new(seed),
     };
-    Ok(sim::open(lab, options)?)
+    Ok(during("building the lab", || sim::open(lab, options))?)
 }
 
 /// Renders a recording as a self-contained web page.
@@ -342,7 +345,7 @@ fn page_of(recording: &Recording) -> anyhow::Result<String> {
         inside: MODULE.filter(|_| recording.report.backend == "sim"),
         ..Contents::default()
     };
-    Ok(html::page(&contents)?)
+    Ok(during("writing the page", || html::page(&contents))?)
 }
 
 /// Plays a lab as a lesson, asking its questions on the terminal.
@@ -360,15 +363,31 @@ pub(crate) fn play_session(
     seed: u64,
     recorded: bool,
 ) -> (RunReport, Option<Recording>) {
+    // A live lab prints messages of its own.
+    if !session.world().info.is_simulated {
+        return play_printing(session, seed, recorded, &output::error_text);
+    }
+    with_line("playing", |line| {
+        let print = |text: &str| line.suspend(|| output::error_text(text));
+        play_printing(session, seed, recorded, &print)
+    })
+}
+
+fn play_printing(
+    session: &mut Session,
+    seed: u64,
+    recorded: bool,
+    print: &dyn Fn(&str),
+) -> (RunReport, Option<Recording>) {
     let start = Instant::now();
     let watched = io::stderr().is_terminal();
     let mut progress = |step: &Step| {
         if step.is_whole_round() {
             let (seconds, verdict) = (step.until.0 / 1_000.0, step.verdict.label());
-            output::error_text(&format!("at {seconds:.1} s, {}: {verdict}\n", step.place()));
+            print(&format!("at {seconds:.1} s, {}: {verdict}\n", step.place()));
         } else if watched && start.elapsed() > SILENCE {
             let seconds = step.at.0 / 1_000.0;
-            output::error_text(&format!(
+            print(&format!(
                 "at {seconds:.1} s, {}: {}\n",
                 step.place(),
                 step.text

@@ -17,7 +17,7 @@ use crate::check;
 use crate::terminal::exit::Exit;
 use crate::terminal::format::Format;
 use crate::terminal::output;
-use crate::terminal::progress::with_progress;
+use crate::terminal::progress::{during, with_progress};
 
 /// Play every failure on a copy of a cluster: what takes it down, and what fixes it
 ///
@@ -97,7 +97,9 @@ impl Audit {
             Err(exit) => return Ok(exit),
         };
         report::prepare(self.html.as_deref(), self.report.as_deref())?;
-        let audit = match with_progress(|it| ::audit::Audit::of(&subject, &options, it)) {
+        let audit = match with_progress("forming the cluster", |it| {
+            ::audit::Audit::of(&subject, &options, it)
+        }) {
             Err(::audit::Error::Usage(why)) => {
                 output::error(&why);
                 return Ok(Exit::Usage);
@@ -105,7 +107,9 @@ impl Audit {
             other => other?,
         };
         self.print(&audit.report)?;
-        report::write(self.html.as_deref(), self.report.as_deref(), &audit.report)?;
+        during("writing the report", || {
+            report::write(self.html.as_deref(), self.report.as_deref(), &audit.report)
+        })?;
         Ok(match audit.report.verdict {
             Verdict::Passed => Exit::Good,
             Verdict::Failed => Exit::Failed,
@@ -138,8 +142,10 @@ impl Audit {
                     lab_of(files.first(), &read.files[0])
                 }
                 read => {
-                    let subject =
-                        read.and_then(|it| Ok(Subject::of_listing(it.listed()?, self.generation)?));
+                    let subject = read.and_then(|it| it.listed()).and_then(|listed| {
+                        let subject = || Subject::of_listing(listed, self.generation);
+                        Ok(during("building the lab", subject)?)
+                    });
                     return subject.map_or_else(|it| self.refuse(&it).map(Err), |it| Ok(Ok(it)));
                 }
             },
@@ -220,11 +226,10 @@ impl Audit {
 
 /// Checks a lab file that has been read already, and prints its errors and warnings.
 fn lab_of(path: Option<&PathBuf>, input: &import::Input) -> Option<lab_file::model::Lab> {
-    let checked = lab_file::check_at(
-        &input.name,
-        path.map_or("-".as_ref(), PathBuf::as_path),
-        &input.bytes,
-    );
+    let path = path.map_or("-".as_ref(), PathBuf::as_path);
+    let checked = during("checking", || {
+        lab_file::check_at(&input.name, path, &input.bytes)
+    });
     output::diagnostics(&checked);
     checked.lab
 }

@@ -12,6 +12,7 @@ use import::{Model, Note, NoteKind};
 use crate::analysis::contact::Contact;
 use crate::terminal::exit::Exit;
 use crate::terminal::output;
+use crate::terminal::progress::during;
 
 pub(crate) use sources::{Refusal, Sources};
 
@@ -78,7 +79,7 @@ impl Import {
         };
         self.destination.write(&text)?;
         if self.plan.test_plan {
-            output::error(&prediction::of(&text));
+            output::error(&during("playing the plan", || prediction::of(&text)));
         }
         Ok(Ok(()))
     }
@@ -91,9 +92,11 @@ impl Import {
         Ok(listed.and_then(|mut listed| {
             // A failover test must know every role, since its steps can interrupt any.
             if !self.plan.test_plan {
-                listed.leave_out_invalid_roles(self.generation)?;
+                during("checking the roles", || {
+                    listed.leave_out_invalid_roles(self.generation)
+                })?;
             }
-            let model = Model::of(&listed, self.generation);
+            let model = during("building the lab", || Model::of(&listed, self.generation));
             if self.plan.test_plan {
                 return self.plan.lab_file(&model, self.sources.names_cluster());
             }
@@ -102,7 +105,7 @@ impl Import {
                 .as_deref()
                 .map(|it| member(&model, it))
                 .transpose()?;
-            let text = model.lab_file(lost)?;
+            let text = during("writing the lab", || model.lab_file(lost))?;
             tell(model.notes.all().filter(|it| !it.is_detail));
             Ok(text)
         }))

@@ -16,7 +16,7 @@ use crate::terminal::exit::Exit;
 use crate::terminal::format::Format;
 use crate::terminal::output;
 use crate::terminal::output::files::{self, Folder, Kind};
-use crate::terminal::progress::with_progress;
+use crate::terminal::progress::{during, with_progress};
 
 /// The name of the report in the folder of `--report`.
 const JSON_FILE: &str = "why.json";
@@ -105,14 +105,17 @@ impl Why {
             refusal.tell();
             return Ok(Exit::Usage);
         }
-        let mut logs = reader.finish(Options {
+        let options = Options {
             utc_offset: self.utc_offset,
             is_day_first: self.dates.map(|order| order == DateOrder::Dmy),
-        });
-        let cluster = why::listed_cluster(&mut logs);
-        let mut report = Report::of(&logs, cluster.as_ref());
+        };
+        let mut logs = during("ordering the rows", || reader.finish(options));
+        let cluster = during("building the cluster", || why::listed_cluster(&mut logs));
+        let mut report = during("finding incidents", || Report::of(&logs, cluster.as_ref()));
         if !self.no_replay {
-            with_progress(|progress| report.replay(&logs, cluster.as_ref(), progress));
+            with_progress("replaying", |progress| {
+                report.replay(&logs, cluster.as_ref(), progress)
+            });
         }
         let json = serde_json::to_string_pretty(&report)? + "\n";
         output::print(&match self.format {
@@ -124,7 +127,11 @@ impl Why {
             Format::Json => json.clone(),
         })?;
         if let Some(path) = &self.html {
-            files::write(path, Kind::Page, report.html())?;
+            files::write(
+                path,
+                Kind::Page,
+                during("writing the page", || report.html()),
+            )?;
         }
         if let Some(folder) = self.report.as_deref().map(Folder) {
             let mut written = Vec::from_iter(labs(&report));

@@ -11,6 +11,7 @@ use import::{INPUT_BYTES_MAX, Input, Listed, Problem};
 use crate::analysis::contact::{Bundle, Contact, windows_cluster};
 use crate::arguments::cluster_name::{ClusterFlags, ClusterName};
 use crate::terminal::output;
+use crate::terminal::progress::during;
 
 #[derive(Debug, Args)]
 pub(crate) struct Sources {
@@ -63,7 +64,7 @@ pub(crate) struct Inputs {
 
 impl Inputs {
     pub(crate) fn listed(&self) -> Result<Listed, Refusal> {
-        let listed = import::read(&self.files)?;
+        let listed = during("reading the listings", || import::read(&self.files))?;
         let name = &listed.snapshot.cluster.name;
         match &self.expected {
             Some((file, wanted)) if !name.is_empty() && !wanted.eq_ignore_ascii_case(name) => {
@@ -89,18 +90,23 @@ impl Sources {
             return collect(&name, contact);
         }
         let standard = [PathBuf::from("-")];
-        let mut files = Vec::new();
+        let (mut files, mut size) = (Vec::new(), 0);
         for path in if self.files.is_empty() {
             &standard
         } else {
             self.files.as_slice()
         } {
             for file in files_of(path).with_context(|| format!("cannot read {}", path.display()))? {
-                match unzip(&file) {
-                    Ok(Some(listings)) => files.extend(listings),
-                    Ok(None) => files.push(read(&file)?),
+                let inputs = match unzip(&file) {
+                    Ok(Some(listings)) => listings,
+                    Ok(None) => vec![read(&file)?],
                     Err(problem) => return Ok(Err(problem.into())),
+                };
+                size += inputs.iter().map(|it| it.bytes.len()).sum::<usize>();
+                if let Err(problem) = import::check_total_size(size, &file.display().to_string()) {
+                    return Ok(Err(problem.into()));
                 }
+                files.extend(inputs);
             }
         }
         // Standard input is empty, as in a scheduled task, so ask the cluster of this node.

@@ -57,7 +57,14 @@ impl Why {
             self.files.as_slice()
         };
         let read = paths.iter().try_for_each(|path| {
-            let result = with_progress(|progress| read_path(path, reader, progress));
+            // The line would overwrite what the user pastes.
+            let result = if path.as_os_str() == "-" && stdin().is_terminal() {
+                read_path(path, reader, &|_, _, _| {})
+            } else {
+                with_progress("reading the logs", |progress| {
+                    read_path(path, reader, progress)
+                })
+            };
             result.map_err(|why| Refusal::of(format!("cannot read {}: {why}", path.display())))
         });
         Ok(read)
