@@ -63,6 +63,14 @@ it 'tells dependencies by name, and who may own what' {
     "$((Get-ClusterOwnerNode -Resource prog).OwnerNodes)" -eq 'n1 n2 n3' -and
     @((Get-ClusterGroup app | Get-ClusterOwnerNode).OwnerNodes).Count -eq 0
 }
+it 'asks the lab once for a pipeline, not for each of its objects' {
+    $seen = [Microsoft.FailoverClusters.PowerShell.ClusterObject].GetProperty(
+        'Seen', [Reflection.BindingFlags]'NonPublic, Instance')
+    $groups = @(Get-ClusterResource ip) * 100 | Get-ClusterGroup
+    $groups | Add-Member -NotePropertyName Mark -NotePropertyValue 1 -ErrorAction Stop
+    $snapshots = [Collections.Generic.HashSet[object]]$groups.ForEach({ $seen.GetValue($_) })
+    $groups.Count -eq 100 -and $snapshots.Count -lt 50
+}
 it 'reports what is not there, and goes on with the others' {
     $found = Get-ClusterNode n1, n9, n2 -ErrorAction SilentlyContinue -ErrorVariable missing
     $inner = $missing[0].Exception.InnerException

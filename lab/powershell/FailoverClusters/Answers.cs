@@ -79,8 +79,7 @@ public class ClusterResourceDependency
         Resource = resource;
         DependencyExpression = resource.T("DependencyExpression");
         if (!byId) { return; }
-        foreach (var one in resource.Seen.Resources.Where(it => it.Path.StartsWith(
-            resource.OwnerGroup.Name + "/")))
+        foreach (var one in resource.Seen.ResourcesOf(resource.Info.Group))
         {
             DependencyExpression = DependencyExpression.Replace($"[{one.Name}]", $"[{one.Id}]");
         }

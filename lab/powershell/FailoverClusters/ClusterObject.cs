@@ -54,6 +54,9 @@ public abstract class ClusterObject : IComparable
     internal void SetPrivate(string name, object value, bool create = false) =>
         Seen.Lab.Run(Operation.SetPrivateProperty(Target, name, create, Json.Of(value)));
 
+    /// Scripts add members to what they get, and one snapshot may answer several times.
+    internal ClusterObject Copy() => (ClusterObject)MemberwiseClone();
+
     /// Reads all properties again.
     public void Update() => Become(Seen.Lab.Look());
 

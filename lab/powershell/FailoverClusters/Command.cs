@@ -44,6 +44,16 @@ public abstract class ReportingCommand : PSCmdlet
         }
     }
 
+    internal bool OnlyReads => MyInvocation.MyCommand is CmdletInfo { Verb: VerbsCommon.Get };
+
+    /// The labs that this cmdlet has asked for earlier objects of its pipeline.
+    readonly HashSet<string> asked = [];
+
+    /// The cluster of an object from the pipeline. A cmdlet that only reads asks for it with the
+    /// first object, and takes a recent snapshot for the others.
+    internal Snapshot Look(Lab lab) =>
+        OnlyReads && !asked.Add(lab.Folder) ? lab.Recent() : lab.Look();
+
     internal void Report(ClusterCmdletException error, object target) =>
         WriteError(Record(error, target));
 
@@ -124,14 +134,24 @@ public abstract class ClusterCommand : ReportingCommand
     protected object Input =>
         (InputObject?.BaseObject as NodeVM)?.Resource.OwnerGroup ?? InputObject?.BaseObject;
 
+    /// The lab that names in the pipeline refer to, once it has been found.
+    Lab named;
+
     /// The cluster that is meant, as it is now.
     internal Snapshot Look() => Input switch
     {
-        ClusterObject known => known.Seen.Lab.Look(),
-        ClusterParameter known => known.ClusterObject.Seen.Lab.Look(),
-        null or string or CimObject => Lab.Find(Cluster),
+        ClusterObject known => Look(known.Seen.Lab),
+        ClusterParameter known => Look(known.ClusterObject.Seen.Lab),
+        null or string or CimObject => LookByName(),
         _ => throw Invalid($"The input '{InputObject}' is not an object of a cluster."),
     };
+
+    Snapshot LookByName()
+    {
+        var seen = OnlyReads && named != null ? named.Recent() : Lab.Find(Cluster);
+        named = seen.Lab;
+        return seen;
+    }
 
     /// The object of this kind or the name that came through the pipeline, or else `names`.
     internal string[] Given<T>(StringCollection names) where T : ClusterObject => Input switch
@@ -201,7 +221,8 @@ public abstract class ListCommand : ClusterCommand
     {
         var seen = Look();
         var names = Input is string one ? new[] { one } : Names(Name);
-        WriteObject(Named(All(seen), names, name => Missing(seen, name)), true);
+        var found = Named(All(seen), names, name => Missing(seen, name));
+        WriteObject(found.Select(it => it.Copy()), true);
     }
 }
 

@@ -50,8 +50,8 @@ public class GetClusterGroupCommand : ListCommand
     internal override IEnumerable<ClusterObject> All(Snapshot seen) => Input switch
     {
         ClusterNode node => Shown(seen).Where(it => node.Equals(it.OwnerNode)),
-        ManagedResource one => seen.Groups.Where(it => it.Equals(seen.Resource(one.Id).OwnerGroup)),
-        ClusterGroup one => seen.Groups.Where(it => it.Id == one.Id),
+        ManagedResource one => [seen.Resource(one.Id).OwnerGroup],
+        ClusterGroup one => seen.GroupsCalled(one.Id).Where(it => it.Id == one.Id),
         _ when VMId != Guid.Empty => Machines.Of(seen, VMId).Select(it => it.OwnerGroup),
         _ => Shown(seen),
     };
@@ -75,9 +75,9 @@ public class GetResourceCommand : ListCommand
     internal override IEnumerable<ClusterObject> All(Snapshot seen) => Input switch
     {
         ClusterNode node => seen.Resources.Where(it => node.Equals(it.OwnerNode)),
-        ClusterGroup group => seen.Resources.Where(it => group.Equals(it.OwnerGroup)),
+        ClusterGroup group => seen.ResourcesOf(group.Name),
         ClusterResourceType type => seen.Resources.Where(it => type.Equals(it.ResourceType)),
-        ManagedResource one => seen.Resources.Where(it => it.Id == one.Id),
+        ManagedResource one => seen.ResourcesCalled(one.Id).Where(it => it.Id == one.Id),
         _ when VMId != Guid.Empty => Machines.Of(seen, VMId),
         _ => seen.Resources,
     };
@@ -275,8 +275,8 @@ public class GetClusterResourceDependencyCommand : ClusterCommand
         var seen = Look();
         var all = Input switch
         {
-            ManagedResource one => seen.Resources.Where(it => it.Id == one.Id),
-            ClusterGroup group => seen.Resources.Where(it => group.Equals(it.OwnerGroup)),
+            ManagedResource one => seen.ResourcesCalled(one.Id).Where(it => it.Id == one.Id),
+            ClusterGroup group => seen.ResourcesOf(group.Name),
             _ => seen.Resources,
         };
         var named = Named(all, Names(Resource), name => seen.Missing("resource", name, 5007));

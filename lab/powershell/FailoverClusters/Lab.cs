@@ -145,14 +145,16 @@ internal sealed class Lab
     static Tuple<Snapshot, long> latest;
 
     /// Milliseconds for which a snapshot stands for the present. Without that, a listing would ask
-    /// for the whole cluster once for each of its cells.
-    const int RecentAge = 250;
+    /// for the whole cluster once for each of its cells. A large cluster takes longer to describe,
+    /// so its snapshot lasts a millisecond for each resource.
+    static int RecentAge(Snapshot seen) => Math.Max(250, seen.Resources.Count);
 
     internal static void Remember(Snapshot seen) => latest = new(seen, Environment.TickCount64);
 
     /// As Look, but the latest snapshot will do if it is recent.
     internal Snapshot Recent() => latest is { Item1: var seen, Item2: var at }
-        && seen.Lab.Folder == Folder && Environment.TickCount64 - at < RecentAge ? seen : Look();
+        && seen.Lab.Folder == Folder && Environment.TickCount64 - at < RecentAge(seen)
+        ? seen : Look();
 
     /// The lab from outside, which needs no quorum.
     internal Status Status() => Send(Request.Show()).Status;

@@ -78,9 +78,9 @@ public class ClusterGroup : ClusterObject
     internal override Dictionary<string, JsonNode> Private => Info.Private;
     /// The group that a shared volume was given is named by its id, and is no role.
     internal override bool IsListed =>
-        !Seen.Volumes.Any(it => it.Info.Group == Name && Name.StartsWith(it.Name));
+        !Seen.ResourcesOf(Name).Any(it => it.Info.SharedVolume && Name.StartsWith(it.Name));
     internal override ClusterObject In(Snapshot seen) =>
-        seen.Groups.FirstOrDefault(it => it.Id == Id) ?? seen.Group(Name);
+        seen.GroupsCalled(Id).FirstOrDefault(it => it.Id == Id) ?? seen.Group(Name);
     ClusterGroup Now => Present<ClusterGroup>();
 
     public Cluster Cluster => Seen.Cluster;

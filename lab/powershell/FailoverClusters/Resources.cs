@@ -95,7 +95,7 @@ public abstract class ManagedResource : ClusterObject
             ? Info.Private : new(Info.Private) { ["VmID"] = Info.Id };
     internal override string Path => Info.Group + "/" + Label;
     internal override ClusterObject In(Snapshot seen) =>
-        seen.Resources.FirstOrDefault(it => it.Id == Id) ?? seen.Resource(Name);
+        seen.ResourcesCalled(Id).FirstOrDefault(it => it.Id == Id) ?? seen.Resource(Name);
     internal ManagedResource Now => Present<ManagedResource>();
     internal override bool Answers(string name) => base.Answers(name) || Lab.Same(name, Path);
 

@@ -1,4 +1,5 @@
 // A cluster at one moment, as objects for scripts.
+using System;
 using System.Collections.Generic;
 using System.Linq;
 using System.Management.Automation;
@@ -15,7 +16,11 @@ internal sealed class Snapshot
     List<ManagedResource> resources;
     List<ClusterResourceType> types;
     List<ClusterNetwork> networks;
+    List<ClusterDiskInfo> disks;
+    List<ClusterSharedVolume> volumes;
     List<ProcessInfo> processes;
+    ILookup<string, ClusterGroup> groupsByName;
+    ILookup<string, ManagedResource> resourcesByName, resourcesByGroup;
 
     internal Snapshot(Lab lab, Api.Snapshot info)
     {
@@ -37,9 +42,25 @@ internal sealed class Snapshot
     internal List<ClusterNetworkInterface> Interfaces =>
         [.. Info.Interfaces.Select(it => new ClusterNetworkInterface(this, it))];
     internal List<ClusterDiskInfo> Disks =>
-        [.. Info.Disks.Select(it => new ClusterDiskInfo(this, it))];
-    internal IEnumerable<ClusterSharedVolume> Volumes => Resources
-        .Where(it => it.Info.SharedVolume).Select(it => new ClusterSharedVolume(this, it.Info));
+        disks ??= [.. Info.Disks.Select(it => new ClusterDiskInfo(this, it))];
+    internal IEnumerable<ClusterSharedVolume> Volumes => volumes ??= [.. Resources
+        .Where(it => it.Info.SharedVolume).Select(it => new ClusterSharedVolume(this, it.Info))];
+
+    /// The groups that answer to a name or id, without a pass over all of them.
+    internal IEnumerable<ClusterGroup> GroupsCalled(string name) =>
+        (groupsByName ??= Index(Groups, it => [it.Label, it.Key]))[name];
+
+    /// As GroupsCalled; a resource also answers to its path.
+    internal IEnumerable<ManagedResource> ResourcesCalled(string name) =>
+        (resourcesByName ??= Index(Resources, it => [it.Label, it.Key, it.Path]))[name];
+
+    internal IEnumerable<ManagedResource> ResourcesOf(string group) =>
+        (resourcesByGroup ??= Index(Resources, it => [it.Info.Group]))[group];
+
+    static ILookup<string, T> Index<T>(List<T> all, Func<T, string[]> names) => all
+        .SelectMany(it => names(it).Distinct(StringComparer.OrdinalIgnoreCase),
+            (one, name) => (one, name))
+        .ToLookup(it => it.name, it => it.one, StringComparer.OrdinalIgnoreCase);
 
     internal List<ProcessInfo> Processes => processes ??= Lab.Processes();
 
@@ -71,10 +92,10 @@ internal sealed class Snapshot
         NodeOrNone(name?.Split('.')[0]) ?? throw Missing("node", name, 5042);
 
     internal ClusterGroup Group(string name) =>
-        Groups.FirstOrDefault(it => it.Answers(name)) ?? throw Missing("group", name, 5013);
+        GroupsCalled(name).FirstOrDefault() ?? throw Missing("group", name, 5013);
 
     internal ManagedResource Resource(string name) =>
-        Resources.FirstOrDefault(it => it.Answers(name)) ?? throw Missing("resource", name, 5007);
+        ResourcesCalled(name).FirstOrDefault() ?? throw Missing("resource", name, 5007);
 
     internal ClusterNetwork Network(string name) =>
         Networks.FirstOrDefault(it => it.Answers(name)) ?? throw Missing("network", name, 5045);

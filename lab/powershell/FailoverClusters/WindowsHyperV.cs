@@ -14,8 +14,10 @@ public sealed class NodeVM
 
     NodeVM(ManagedResource resource) => Resource = resource;
 
-    internal static IEnumerable<NodeVM> Of(Snapshot seen) =>
-        seen.Resources.Where(it => it.Info.Guest != null).Select(it => new NodeVM(it));
+    internal static IEnumerable<NodeVM> Of(Snapshot seen) => Among(seen.Resources);
+
+    internal static IEnumerable<NodeVM> Among(IEnumerable<ManagedResource> resources) =>
+        resources.Where(it => it.Info.Guest != null).Select(it => new NodeVM(it));
 
     internal ManagedResource Resource { get; }
     GuestInfo Guest => Resource.Now.Info.Guest ?? Resource.Info.Guest;
@@ -111,7 +113,9 @@ public abstract class VMCommand : CimCommand
 
     void WriteOf(ClusterObject role)
     {
-        var found = NodeVM.Of(role.Seen.Lab.Look())
+        var seen = Look(role.Seen.Lab);
+        var ofGroup = seen.GroupsCalled(role.Key).SelectMany(it => seen.ResourcesOf(it.Name));
+        var found = NodeVM.Among(ofGroup.Union(seen.ResourcesCalled(role.Key)))
             .Where(it => role.Key == it.Resource.Id || role.Key == it.Resource.OwnerGroup.Id)
             .ToList();
         if (found.Count == 0)
