@@ -369,9 +369,8 @@ impl Recorder {
     }
 
     fn read_new_entries(&mut self, world: &dyn Backend) -> Vec<TimelineLine> {
-        let entries = world.log.entries();
-        let new = entries.get(self.heard..).unwrap_or_default();
-        let first = std::mem::replace(&mut self.heard, entries.len());
+        let first = self.heard;
+        let new = world.log.unread(&mut self.heard);
         let (plan, hides_causes) = (&world.plan, self.hides_causes);
         // An administrator has the nodes' logs, but no record of what was done to the lab.
         let is_shown = |entry: &Entry| !hides_causes || matches!(entry.what, What::Notice(..));

@@ -94,6 +94,11 @@ pub struct Log {
     entries: Vec<Entry>,
     /// How many of the oldest entries a bounded log has removed.
     dropped: usize,
+    /// Of the entries that [`Self::keep_last`] has removed, those that still matter: faults that
+    /// were active, and the last move of each group.
+    lasting: Vec<Entry>,
+    /// The failovers that neither `lasting` nor `entries` shows.
+    earlier_failovers: BTreeMap<GroupId, u32>,
 }
 
 impl Log {
@@ -104,6 +109,8 @@ impl Log {
             keep,
             entries: Vec::new(),
             dropped: 0,
+            lasting: Vec::new(),
+            earlier_failovers: BTreeMap::new(),
         }
     }
 
@@ -126,15 +133,39 @@ impl Log {
     /// Returns the entries of the faults that have not been healed, in order.
     #[must_use]
     pub fn active_faults(&self) -> Vec<(FaultId, &Entry)> {
-        let mut active = Vec::new();
-        for entry in &self.entries {
-            match &entry.what {
-                What::World(WorldEvent::Fault(id, _)) => active.push((*id, entry)),
-                What::World(WorldEvent::Healed(id)) => active.retain(|(it, _)| it != id),
-                _ => {}
-            }
+        active_faults(self.lasting.iter().chain(&self.entries))
+    }
+
+    /// Returns how often a group has failed over.
+    #[must_use]
+    pub fn failover_count(&self, of: GroupId) -> u32 {
+        let all = failovers(self.lasting.iter().chain(&self.entries));
+        let earlier = self.earlier_failovers.get(&of).copied().unwrap_or(0);
+        all.filter(|group| *group == of)
+            .fold(earlier, |count, _| count + 1)
+    }
+
+    /// Removes all entries but the last `count`, and returns how many those were. Active faults and
+    /// counts of failovers stay as they are.
+    pub fn keep_last(&mut self, count: usize) -> usize {
+        let removed = self.entries.len().saturating_sub(count);
+        let mut old = std::mem::take(&mut self.lasting);
+        old.extend(self.entries.drain(..removed));
+        self.dropped += removed;
+        let last_moves = BTreeMap::from_iter(old.iter().filter_map(|entry| match entry.what {
+            What::Notice(_, Notice::GroupMoved { group, .. }) => Some((group, entry)),
+            _ => None,
+        }));
+        let faults = active_faults(&old).into_iter().map(|(_, entry)| entry);
+        self.lasting = faults.chain(last_moves.into_values()).cloned().collect();
+        for group in failovers(&old) {
+            *self.earlier_failovers.entry(group).or_default() += 1;
         }
-        active
+        for group in failovers(&self.lasting) {
+            let count = self.earlier_failovers.entry(group).or_default();
+            *count = count.saturating_sub(1);
+        }
+        removed
     }
 
     /// Iterates over the notices among the entries from index `from` on.
@@ -171,11 +202,11 @@ impl Log {
 }
 
 /// Iterates over the moves of groups between nodes, each with its index in the log.
-pub fn moves(
-    entries: &[Entry],
+pub fn moves<'e>(
+    entries: impl IntoIterator<Item = &'e Entry>,
 ) -> impl Iterator<Item = (usize, GroupId, (NodeId, NodeId), StateChangeCause)> {
     let mut owners: BTreeMap<GroupId, NodeId> = BTreeMap::new();
-    let entries = entries.iter().enumerate();
+    let entries = entries.into_iter().enumerate();
     entries.filter_map(move |(place, entry)| {
         let What::Notice(
             _,
@@ -197,12 +228,22 @@ pub fn moves(
     })
 }
 
-/// Returns how often a group has failed over.
-pub fn failover_count(entries: &[Entry], of: GroupId) -> u32 {
+/// Iterates over the group of each failover.
+fn failovers<'e>(entries: impl IntoIterator<Item = &'e Entry>) -> impl Iterator<Item = GroupId> {
     let all = moves(entries);
-    let own =
-        all.filter(|(_, group, _, cause)| *group == of && *cause == StateChangeCause::Failover);
-    own.fold(0, |count, _| count + 1)
+    all.filter_map(|(_, group, _, cause)| (cause == StateChangeCause::Failover).then_some(group))
+}
+
+fn active_faults<'e>(entries: impl IntoIterator<Item = &'e Entry>) -> Vec<(FaultId, &'e Entry)> {
+    let mut active = Vec::new();
+    for entry in entries {
+        match &entry.what {
+            What::World(WorldEvent::Fault(id, _)) => active.push((*id, entry)),
+            What::World(WorldEvent::Healed(id)) => active.retain(|(it, _)| it != id),
+            _ => {}
+        }
+    }
+    active
 }
 
 /// A change in a node's hold of a disk's I/O.

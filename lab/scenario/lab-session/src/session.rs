@@ -292,6 +292,12 @@ impl Session {
         result
     }
 
+    /// Removes all entries of the log but the last `count`.
+    pub fn shorten_log(&mut self, count: usize) {
+        let removed = self.world.state_mut().log.keep_last(count);
+        self.mark.entry = self.mark.entry.saturating_sub(removed);
+    }
+
     /// Runs until an observable change, at most to `limit`, and heals faults when they are due.
     pub fn run_to_change(&mut self, limit: Timestamp) -> Stop {
         self.is_mark_current = false;

@@ -2,7 +2,6 @@
 
 use base::{GroupId, NodeId, NodeSet, NodeState, ResourceId, ResourceState};
 use lab_backend::backend::Backend;
-use lab_backend::log::failover_count;
 use lab_backend::observation::{GroupSeen, authority};
 use lab_backend::serving;
 use lab_backend::words::status_messages;
@@ -113,7 +112,7 @@ impl ClusterView for Emulated<'_> {
     }
 
     fn failovers(&self, group: GroupId) -> Observed<u32> {
-        Ok(failover_count(self.0.world().log.entries(), group))
+        Ok(self.0.world().log.failover_count(group))
     }
 
     fn status(&self, resource: ResourceId) -> Observed<Vec<String>> {
