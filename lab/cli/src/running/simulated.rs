@@ -118,6 +118,7 @@ fn pace(
         while session.world().now() < until {
             server.run(session, until);
             recorder.look(session);
+            server.forget_past(session);
         }
         let Ok(call) = call else { continue };
         match call.request {

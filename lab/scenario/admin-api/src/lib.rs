@@ -16,6 +16,7 @@ macro_rules! api {
 
 mod advice;
 mod health;
+mod limits;
 mod operation;
 mod request;
 mod response;

@@ -58,12 +58,23 @@ pub fn listen(
 }
 
 fn talk(stream: &Stream, accept: &impl Fn(Call) -> bool) -> io::Result<()> {
-    let mut line = String::new();
+    let mut line = Vec::new();
     // Clients connect without a request to find out whether the lab is up.
-    if BufReader::new(stream.take(REQUEST_BYTES_MAX)).read_line(&mut line)? == 0 {
+    let mut reader = BufReader::new(stream);
+    let mut limited = reader.by_ref().take(REQUEST_BYTES_MAX);
+    if limited.read_until(b'\n', &mut line)? == 0 {
         return Ok(());
     }
-    let request: admin_api::Request = match serde_json::from_str(&line) {
+    if limited.limit() == 0 && !line.ends_with(b"\n") {
+        // The client reads the response only when it has written all of its request.
+        reader.skip_until(b'\n')?;
+        let why = format!(
+            "a request has at most {} MiB; shorten its names and values",
+            REQUEST_BYTES_MAX >> 20
+        );
+        return send(stream, &Response::refused(why));
+    }
+    let request: admin_api::Request = match serde_json::from_slice(&line) {
         Ok(request) => request,
         Err(why) => {
             return send(
@@ -106,6 +117,18 @@ fn send(mut stream: &Stream, response: &Response) -> io::Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_long_request_is_refused_by_its_limit() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("socket");
+        listen(&path, |_| panic!("it reached the lab")).unwrap();
+        let mut client = local::connect(&path).unwrap();
+        writeln!(client, "\"{}\"", "x".repeat(5 << 20)).unwrap();
+
+        let line = BufReader::new(client).lines().next().unwrap().unwrap();
+        assert!(line.contains("at most 4 MiB"), "{line}");
+    }
 
     #[test]
     fn a_malformed_request_is_refused_with_the_cause() {

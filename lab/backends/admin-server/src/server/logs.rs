@@ -176,9 +176,7 @@ impl Follower {
     /// Sends the client the new log entries, except for routine detail such as health checks;
     /// returns false if the client is gone or does not follow the log.
     pub(super) fn catch_up(&mut self, world: &dyn Backend) -> bool {
-        let entries = world.log.entries();
-        let new = entries.get(self.sent..).unwrap_or_default();
-        self.sent = entries.len();
+        let new = world.log.unread(&mut self.sent);
         let is_connected = new.iter().filter(|it| !it.is_routine()).all(|entry| {
             let lab_backend::words::Event { at, node, id, text } =
                 words::event(entry, &world.plan.names);

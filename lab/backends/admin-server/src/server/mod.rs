@@ -1,6 +1,7 @@
 //! Handles requests between a lab's events, so that none sees a half-applied change. The cluster,
 //! not the server, decides what an operation does.
 
+mod forgetting;
 mod logs;
 mod maintenance;
 mod pending;
@@ -61,6 +62,8 @@ pub struct Server {
     watches: Vec<Watch>,
     expecting: Vec<(Expecting, Sender<Response>)>,
     ticket: Option<OpenTicket>,
+    /// When old replies were last dropped.
+    forgot_at: Option<Timestamp>,
 }
 
 impl std::fmt::Debug for Server {
@@ -92,6 +95,9 @@ impl Server {
 
     /// Begins to handle a request.
     pub fn accept(&mut self, session: &mut Session, call: Call) {
+        if let Err(refusal) = call.request.check_lengths() {
+            return call.respond(Response::Refused { refusal });
+        }
         let now = session.world().now();
         self.attempt(session, call, now);
         self.answer_clients(session);
@@ -334,6 +340,9 @@ impl Server {
         let action = session.parse_action(step)?;
         if self.ticket.is_some() && action.operation().is_none() {
             return Err(HIDDEN.to_owned().into());
+        }
+        if let Some(operation) = action.operation() {
+            operation.check_new_name().map_err(|why| why.reason)?;
         }
         let underway = session.act(&action)?;
         let pending = Pending::new(

@@ -95,6 +95,10 @@ impl Pending {
         }
     }
 
+    pub(super) fn requests(&self) -> &[base::RequestId] {
+        self.underway.requests()
+    }
+
     pub(super) fn due(&self) -> Timestamp {
         let next = self.underway.deadline();
         next.map_or(self.until, |it| it.min(self.until))

@@ -194,6 +194,7 @@ impl Daemon {
             }
         }
         self.recorder.observe(session);
+        self.server.forget_past(session);
     }
 
     fn play_scenario(&mut self, startup: Startup) -> Result<(), NotStarted> {
