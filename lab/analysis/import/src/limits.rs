@@ -18,6 +18,9 @@ const LINE_BYTES_MAX: usize = 1 << 20;
 const OBJECTS_MAX: usize = 1_000_000;
 /// The most values. 8,000 virtual machines on 64 nodes have about 3 million.
 const VALUES_MAX: usize = 5_000_000;
+/// The most values in the properties of a cluster's objects. An audit holds many
+/// copies of those. 8,000 virtual machines have about a million.
+const PROPERTIES_MAX: usize = 1_500_000;
 /// The length of a text that takes as much memory as one more value.
 const BYTES_PER_VALUE: usize = 64;
 
@@ -41,7 +44,7 @@ impl Tally {
 
     /// Counts a value whose name and text have this many bytes.
     pub(crate) fn add_value(&mut self, bytes: usize, place: &Place) -> Result<(), Problem> {
-        self.values += 1 + bytes / BYTES_PER_VALUE;
+        self.values += weight(bytes);
         self.check_room(0, place)
     }
 
@@ -49,17 +52,11 @@ impl Tally {
     pub(crate) fn add(&mut self, record: Record) -> Result<Record, Problem> {
         let place = &record.place;
         self.add_object(place)?;
-        for (name, value) in &record.fields {
-            let (text, items) = match value {
-                Value::Text(text) => (text.as_str(), &[][..]),
-                Value::Texts(items) => ("", items.as_slice()),
-                _ => ("", &[][..]),
-            };
-            self.add_value(name.len() + text.len(), place)?;
-            for item in items {
-                self.add_value(item.len(), place)?;
-            }
-        }
+        let fields = record.fields.iter();
+        self.values += fields
+            .map(|(name, value)| values_in(name, value))
+            .sum::<usize>();
+        self.check_room(0, place)?;
         Ok(record)
     }
 
@@ -110,7 +107,7 @@ pub(crate) fn check_lines(text: &str, first: &Place) -> Result<(), Problem> {
     ))
 }
 
-/// Refuses a cluster with more roles or resources than a lab can have.
+/// Refuses a cluster with more roles or resources than a lab can have, or with too many properties.
 pub(crate) fn check_cluster(snapshot: &Snapshot) -> Result<(), Problem> {
     let roles = snapshot.groups.iter().filter(|it| !it.core).count();
     let resources = snapshot.resources.iter().filter(|it| !it.core).count();
@@ -121,5 +118,45 @@ pub(crate) fn check_cluster(snapshot: &Snapshot) -> Result<(), Problem> {
         );
         return Err(Problem::past_limit("the input", message));
     }
+    let of_groups = snapshot
+        .groups
+        .iter()
+        .flat_map(|it| [&it.properties, &it.private]);
+    let of_resources = snapshot
+        .resources
+        .iter()
+        .flat_map(|it| [&it.properties, &it.private]);
+    let of_nodes = snapshot.nodes.iter().map(|it| &it.properties);
+    let of_networks = snapshot.networks.iter().map(|it| &it.properties);
+    let cluster = [&snapshot.cluster.properties, &snapshot.cluster.private];
+    let all = of_groups
+        .chain(of_resources)
+        .chain(of_nodes)
+        .chain(of_networks)
+        .chain(cluster);
+    let values: usize = all
+        .flatten()
+        .map(|(name, value)| values_in(name, value))
+        .sum();
+    if values > PROPERTIES_MAX {
+        let message = format!("the cluster's properties have more than {PROPERTIES_MAX} values");
+        return Err(Problem::past_limit("the input", message));
+    }
     Ok(())
+}
+
+/// Returns how many values a property counts as.
+fn values_in(name: &str, value: &Value) -> usize {
+    match value {
+        Value::Number(_) => weight(name.len()),
+        Value::Text(text) | Value::Bytes { bytes: text } => weight(name.len() + text.len()),
+        Value::Texts(items) => {
+            let items = items.iter().map(|item| weight(item.len()));
+            weight(name.len()) + items.sum::<usize>()
+        }
+    }
+}
+
+fn weight(bytes: usize) -> usize {
+    1 + bytes / BYTES_PER_VALUE
 }

@@ -332,6 +332,15 @@ fn input_that_would_fill_the_memory_is_refused_by_its_limit() {
 }
 
 #[test]
+fn a_cluster_with_too_many_properties_is_refused_by_that_limit() {
+    let roles = (0..200).map(|number| format!("g{number},oak,Online,1\n"));
+    let (long, roles) = ("x".repeat(500_000), String::from_iter(roles));
+    let more = format!("Name,OwnerNode,State,{long}\n{roles}");
+    let problem = lab_of(&[TABLES.into(), more.into()]).unwrap_err();
+    assert!(problem.message.contains("1500000 values"), "{problem}");
+}
+
+#[test]
 fn the_services_of_a_large_cluster_are_written_once() {
     let nodes = (0..50).map(|number| format!("n{number},Up,Node\n"));
     let services = (0..200).map(|number| format!("s{number},Online,Main Ledger,Generic Service\n"));

@@ -43,10 +43,17 @@ impl Model {
             .domain
             .as_deref()
             .filter(|it| lab_file::is_domain_name(it));
-        self.file(self.head(), self.losses(lost), |lab| {
+        let file = self.file(self.head(), self.losses(lost), |lab| {
             domain
                 .iter()
                 .for_each(|it| lab.put("directory.ad.domain", text(it)))
+        });
+        file.map_err(|mut problem| {
+            // The loss of each node names all roles.
+            if problem.is_past_limit && lost.is_none() {
+                "`--lose NODE` writes the loss of only one node".clone_into(&mut problem.hint);
+            }
+            problem
         })
     }
 
