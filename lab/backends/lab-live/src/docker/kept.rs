@@ -117,6 +117,27 @@ pub(super) fn note_created(lab: &LabFolder, mut origins: Origins) -> Result<(), 
     write(lab.path(), &origins)
 }
 
+/// Returns the warning for a machine whose container somebody has removed.
+pub(super) fn lost(machine: &str) -> String {
+    format!(
+        "the engine no longer has the container of {machine}; the next one has none of its files, \
+         apart from those on disks and in binds, unless you restore a snapshot"
+    )
+}
+
+/// Returns a warning for each container of a lab that should exist, and does not.
+pub(crate) fn losses(lab: &LabFolder) -> Result<Vec<String>, LabError> {
+    let mut origins = read(lab.path())?;
+    if !origins.is_empty() {
+        let existing = sweep::containers(&Engine::of(lab)?, lab.uid())?;
+        origins.retain(|machine, origin| {
+            let name = container_name(lab.uid(), machine);
+            origin.is_created && !existing.iter().any(|it| it.names().any(|it| it == name))
+        });
+    }
+    Ok(origins.keys().map(|it| lost(it)).collect())
+}
+
 /// Saves the files of a stopped lab's containers for the snapshot in the folder `to`.
 pub(crate) fn save(lab: &LabFolder, to: &Path) -> Result<(), LabError> {
     let origins = read(lab.path())?;

@@ -53,10 +53,7 @@ impl Docker {
             let mut volumes = Vec::new();
             if !existing.iter().any(|it| it.names().any(|it| it == name)) {
                 if origin.is_some_and(|it| it.is_created) {
-                    progress(&format!(
-                        "warning: the engine no longer has the container of {machine}; its files \
-                         are lost, apart from those on disks and in binds"
-                    ));
+                    progress(&format!("warning: {}", kept::lost(&machine)));
                 }
                 if let (Some(origin), Some(host)) = (origin, &mut body.host_config) {
                     let mounts = host.mounts.get_or_insert_default();

@@ -4,6 +4,8 @@
 use std::collections::BTreeSet;
 use std::fmt::Debug;
 
+use base::property::InLab;
+use base::restype::Hosted;
 use lab_file::model::Software;
 use lab_plan::{Machine, Plan};
 use lab_session::session::Of;
@@ -54,7 +56,7 @@ const KEYS: [Key; 19] = [
     }),
     ("services", false, |it, _| text(&it.services)),
     // Variables of files that a lab of format 1 or 2 has not recorded count as changed.
-    ("environment", false, |it, _| {
+    ("env", false, |it, _| {
         text(&(&it.software.environment, &it.software.environment_files))
     }),
     ("ports", false, |it, _| text(&it.software.ports)),
@@ -205,7 +207,7 @@ impl Changes {
                 }
             };
             let (object, owner) = object_of(&key, new);
-            let what = format!("{name} of {owner}");
+            let what = format!("{} of {owner}", lab_key(object.as_ref(), &name, new));
             match object.and_then(|it| setting(it, (&key, name, value), new)) {
                 Some(setting) => {
                     self.settings.push(setting);
@@ -297,6 +299,22 @@ fn object_of(key: &str, plan: &Plan) -> (Option<Object>, String) {
     match groups.chain(resources).find(|(it, _)| it.key() == key) {
         Some((object, name)) => (Some(object), name),
         None => (None, "the cluster".to_owned()),
+    }
+}
+
+/// Returns the key by which a lab file sets a property. Common properties are keys themselves.
+fn lab_key<'a>(object: Option<&Object>, name: &'a str, plan: &Plan) -> &'a str {
+    let resource = match object {
+        Some(Object::Resource { resource }) => plan.model.resources.get(resource),
+        _ => None,
+    };
+    let property = resource.and_then(|it| it.kind().descriptor().property(name));
+    match (name, property.map(|it| it.in_lab)) {
+        (_, Some(InLab::Key { key, .. })) => key,
+        (Hosted::USER, _) => "user",
+        (Hosted::ENVIRONMENT, _) => "env",
+        (Hosted::CHECK_TIMEOUT, _) => "check-timeout",
+        _ => name,
     }
 }
 

@@ -75,8 +75,10 @@ impl Kept {
             self.end_daemon()?;
         }
         let record = halt_unless_stopped(&self.folder)?;
-        let warnings = record.filter(|_| was_running).map(|it| it.warnings);
-        Ok(warnings.unwrap_or_default())
+        match record.filter(|_| was_running) {
+            Some(record) => Ok([record.warnings, docker::kept::losses(&self.folder)?].concat()),
+            None => Ok(Vec::new()),
+        }
     }
 
     /// Checks the files of a lab that has no daemon and [is settled](Self::settle).

@@ -124,7 +124,7 @@ fn await_lock(lab: &Found) -> anyhow::Result<Kept> {
 /// Completes a restore, or undoes an update, that has not ended.
 pub(super) fn settle(kept: &Kept) -> anyhow::Result<()> {
     if kept.settle()? {
-        output::error("the update has not succeeded, so the snapshot `before-update` is restored");
+        output::error("the last update did not succeed; the snapshot `before-update` is restored");
     }
     Ok(())
 }

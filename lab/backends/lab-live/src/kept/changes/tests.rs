@@ -65,7 +65,7 @@ fn comments_layout_and_spelled_out_defaults_are_no_changes() {
 fn software_ports_and_steps_are_applied_and_only_some_need_a_new_container() {
     for (old, new, applied, recreated) in [
         ("cmd: serve", "cmd: serve -v", "cmd of app", 0),
-        ("fast", "safe", "environment of app", 0),
+        ("fast", "safe", "env of app", 0),
         (
             "image: app",
             "image: app, binds: ['/etc:/host']",
@@ -100,6 +100,10 @@ fn the_command_and_policy_of_a_resource_are_set_in_the_cluster_database() {
     ];
     assert_eq!(changes.settings, expected);
     assert!(changes.fixed.is_empty(), "{changes:?}");
+    let mut named = after("db --old", "db --new, env: { A: b }, user: db").applied;
+    named.retain(|it| it.ends_with("db/server"));
+    let keys = ["command", "env", "user"].map(|it| format!("{it} of db/server"));
+    assert_eq!(named, keys);
 }
 
 #[test]

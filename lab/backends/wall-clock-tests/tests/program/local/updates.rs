@@ -28,7 +28,7 @@ fn a_new_command_is_applied_or_undone_and_the_data_stays() {
     );
     edit(&bench, "sleep 600", &noting);
     let preview = bench.json(&[&UP[..], &["--dry-run"]].concat());
-    assert_eq!(preview["changes"][0], "CommandLine of app/prog");
+    assert_eq!(preview["changes"][0], "command of app/prog");
     assert!(!starts.exists());
     does(&bench, &UP);
     edit(&bench, "echo first", "echo second");
@@ -83,7 +83,7 @@ fn a_released_lab_is_updated_and_its_snapshot_brings_its_old_file_back() {
         shown_group(&bench.json(&["inspect"]), "second");
         does(&bench, &["restore", "one"]);
         assert_eq!(stored(), old);
-        assert!(does(&bench, &UP).contains("CommandLine of app/prog"));
+        assert!(does(&bench, &UP).contains("command of app/prog"));
     }
 }
 
