@@ -72,7 +72,7 @@ pub enum DownObject {
 }
 
 impl DownObject {
-    /// Returns the command that moves a role or a shared volume to a node; `None` for other objects.
+    /// Returns the command that moves a role or a shared volume to a node; otherwise `None`.
     #[must_use]
     pub fn move_to(&self, node: &str) -> Option<Action> {
         match self {

@@ -239,8 +239,8 @@ impl<'a> Plan<'a> {
         })
     }
 
-    /// Returns why the copy cannot show that disks start, if the listing has Storage Replica without
-    /// the disks that it copies.
+    /// Returns why the copy cannot show that disks start, if the listing has Storage Replica
+    /// without the disks that it copies.
     fn unknown_copies(&self) -> Option<&'static str> {
         let mut resources = self.listing.into_iter().flat_map(|it| &it.resources);
         (!self.has_copies && resources.any(|it| it.resource_type == "Storage Replica"))

@@ -409,7 +409,7 @@ fn resuming_a_replica_that_is_resolving_after_a_split_brain_is_untested() {
 }
 
 #[test]
-fn starting_a_role_with_copies_after_forced_quorum_is_not_said_to_have_worked() {
+fn starting_a_role_with_copies_after_forced_quorum_is_not_reported_as_working() {
     let wrong = search([5_176, 5_520].into_iter(), |_| {}).wrong;
     assert!(wrong.iter().all(|it| !it.contains("worked")), "{wrong:?}");
 }

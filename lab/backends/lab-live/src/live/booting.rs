@@ -155,7 +155,8 @@ impl Live {
                 waiting.extract_if(.., |(_, grace, _)| began.elapsed() >= *grace)
             {
                 killed.push(format!(
-                    "the command of {name} did not end within {} of its stop signal, and was killed",
+                    "the command of {name} did not end within {} of its stop signal, and was \
+                     killed",
                     lab_file::span_text(grace)
                 ));
             }
