@@ -4,7 +4,8 @@
 //! nobody monitors; error numbers), section 3 (bit 0x100 of a group's StatusInformation), section 9
 //! (events 1681 and 1682).
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use base::{GroupId, NodeId, NodeStanding, Notice, ResourceId, Timestamp};
 use middle::resilience::{longest_period, period_of};
@@ -36,18 +37,30 @@ impl Groups {
     }
 }
 
-/// Returns until when a group of virtual machines stays with its isolated owner; `None` if the
-/// group does not stay.
-pub(crate) fn isolated_until(turn: &Turn<'_, '_>, group: GroupId) -> Option<Timestamp> {
-    let facts = turn.middle();
-    let owner = facts.objects.groups.get(&group)?.owner;
-    // The node's isolation lasts as long as the longest resiliency period of its groups, so a group
-    // with a shorter period leaves earlier by the difference.
-    let last = facts.isolated.get(&owner).copied()?;
-    let early = longest_period(facts, owner).saturating_sub(period_of(facts, group));
-    let until = last - early;
-    let quarantined = facts.objects.standing(owner) == NodeStanding::Quarantined;
-    (!quarantined && is_of_machines(turn.model, group)).then_some(until)
+/// The end and the length of each node's isolation. They are looked up once for many groups,
+/// because finding the length takes a pass over all groups.
+pub(crate) struct Isolations(BTreeMap<NodeId, (Timestamp, Duration)>);
+
+impl Isolations {
+    pub(crate) fn of(turn: &Turn<'_, '_>) -> Self {
+        let facts = turn.middle();
+        let isolated = facts.isolated.iter();
+        let ends = isolated.map(|(&node, &last)| (node, (last, longest_period(facts, node))));
+        Self(ends.collect())
+    }
+
+    /// Returns until when a group of virtual machines stays with its isolated owner; `None` if the
+    /// group does not stay.
+    pub(crate) fn until(&self, turn: &Turn<'_, '_>, group: GroupId) -> Option<Timestamp> {
+        let facts = turn.middle();
+        let owner = facts.objects.groups.get(&group)?.owner;
+        // The node's isolation lasts as long as the longest resiliency period of its groups, so a
+        // group with a shorter period leaves earlier by the difference.
+        let (last, longest) = *self.0.get(&owner)?;
+        let until = last - longest.saturating_sub(period_of(facts, group));
+        let quarantined = facts.objects.standing(owner) == NodeStanding::Quarantined;
+        (!quarantined && is_of_machines(turn.model, group)).then_some(until)
+    }
 }
 
 pub(super) fn is_of_machines(model: &Model, group: GroupId) -> bool {

@@ -19,7 +19,7 @@ use super::preferences;
 use crate::rcm::deadlines::NodeTimer;
 use crate::rcm::groups::Groups;
 use crate::rcm::model::{CORE_GROUP, GroupSettings};
-use crate::rcm::owners::isolated::isolated_until;
+use crate::rcm::owners::isolated::Isolations;
 use crate::rcm::owners::queue::{queued, unqueue_on_arrival};
 use crate::rcm::report::Then;
 use crate::rcm::turn::Turn;
@@ -45,6 +45,7 @@ impl Groups {
         });
         let mut changes = Vec::new();
         let mut wake = None;
+        let isolations = Isolations::of(turn);
         for group in groups {
             // The remaining groups are placed after this update is committed.
             if changes.len() + CHANGES_OF_GROUP > CHANGES_MAX {
@@ -52,7 +53,7 @@ impl Groups {
             }
             match orphan(turn, group) {
                 Some(_) if self.waits_for_preferred(turn, group, &mut wake) => {}
-                Some(_) if waits_for_isolated(turn, group, &mut wake) => {}
+                Some(_) if waits_for_isolated(turn, isolations.until(turn, group), &mut wake) => {}
                 Some((reason, cause)) => {
                     let change = self.place(turn, group, reason, cause);
                     changes.extend(change);
@@ -289,8 +290,11 @@ pub(crate) fn can_host(turn: &Turn<'_, '_>, group: GroupId, node: NodeId) -> boo
 
 /// Returns whether a group of virtual machines stays with its isolated owner (reference section
 /// 6.3). Moves `wake` to the end of the isolation, unless `wake` is earlier.
-fn waits_for_isolated(turn: &Turn<'_, '_>, group: GroupId, wake: &mut Option<Timestamp>) -> bool {
-    let until = isolated_until(turn, group);
+fn waits_for_isolated(
+    turn: &Turn<'_, '_>,
+    until: Option<Timestamp>,
+    wake: &mut Option<Timestamp>,
+) -> bool {
     let until = until.filter(|until| *until > turn.now());
     *wake = wake.iter().copied().chain(until).min();
     until.is_some()
