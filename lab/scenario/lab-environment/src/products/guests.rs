@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use base::migration::Migration;
-use base::{DiskId, NodeId, NodeSet, NodeStanding, ResourceId, code};
+use base::{DiskId, NodeId, NodeSet, NodeStanding, ResourceId, Timestamp, code};
 use lab_file::model::GuestState;
 
 use super::Guest;
@@ -35,6 +35,11 @@ pub(super) struct Guests {
     all: BTreeMap<ResourceId, Guest>,
     /// The guests that were changed since the last update, or have a timer.
     active: BTreeSet<ResourceId>,
+    /// Of those, the ones that were changed.
+    changed: BTreeSet<ResourceId>,
+    /// When each of the others has to be updated, and the same in the order of time.
+    deadlines: BTreeMap<ResourceId, Timestamp>,
+    queue: BTreeSet<(Timestamp, ResourceId)>,
     /// The settings of the products in the lab's plan, as of the last update.
     planned: Arc<lab_plan::products::Products>,
     hosts: Hosts,
@@ -59,6 +64,7 @@ impl Guests {
     pub(super) fn change(&mut self, id: ResourceId) -> Option<&mut Guest> {
         let guest = self.all.get_mut(&id)?;
         self.active.insert(id);
+        self.changed.insert(id);
         Some(guest)
     }
 
@@ -118,18 +124,37 @@ impl Product for Guests {
         } else {
             Hosts::of(&inputs, self.hosts.volumes.keys().copied().collect())
         };
-        let mut due = std::mem::take(&mut self.active);
+        let mut due = std::mem::take(&mut self.changed);
+        let reached = self.queue.iter().take_while(|(at, _)| *at <= turn.now);
+        due.extend(reached.map(|(_, id)| id));
         match is_replanned || hosts != self.hosts {
-            true => due.extend(machines.keys()),
+            true => due.extend(machines.keys().chain(&self.active)),
             false => due.extend(inputs.named),
         }
         self.hosts = hosts;
         self.drains = drains(&inputs);
-        for (id, machine) in due.iter().filter_map(|id| machines.get_key_value(id)) {
-            let guest = self.all.entry(*id).or_default();
-            guest.update((*id, machine), self.hosts.volume(machine.volume), turn);
-            self.active.extend(guest.has_timer().then_some(*id));
+        let mut of_others = turn.deadline.take();
+        for id in due {
+            self.active.remove(&id);
+            if let Some(at) = self.deadlines.remove(&id) {
+                self.queue.remove(&(at, id));
+            }
+            let Some(machine) = machines.get(&id) else {
+                continue;
+            };
+            let guest = self.all.entry(id).or_default();
+            guest.update((id, machine), self.hosts.volume(machine.volume), turn);
+            let deadline = turn.deadline.take();
+            if guest.has_timer() {
+                self.active.insert(id);
+                self.deadlines.extend(deadline.map(|at| (id, at)));
+                self.queue.extend(deadline.map(|at| (at, id)));
+            } else {
+                of_others = of_others.into_iter().chain(deadline).min();
+            }
         }
+        let first = self.queue.first().map(|(at, _)| *at);
+        turn.deadline = of_others.into_iter().chain(first).min();
     }
 
     fn outage(&self, of: &Service<'_>, _: &Faults) -> Option<String> {
