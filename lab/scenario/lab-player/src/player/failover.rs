@@ -19,19 +19,29 @@ use top::rcm::model::ResourceSettings;
 /// Returns the phases and durations of each move of a group.
 pub(super) fn breakdown(entries: &[Entry], plan: &Plan) -> Vec<Failover> {
     let index = Index::of(entries, plan);
-    let describe = |(place, group, (from, to), cause): (_, _, _, StateChangeCause)| {
+    // The moves of a group to one node read the same entries, which are gathered once.
+    let mut alike: BTreeMap<(GroupId, NodeId), Vec<_>> = BTreeMap::new();
+    for (place, group, (from, to), cause) in moves(entries) {
+        let moves = alike.entry((group, to)).or_default();
+        moves.push((place, from, cause));
+    }
+    let mut described = BTreeMap::new();
+    for ((group, to), moves) in alike {
         let places = index.about(group, to);
-        let moved = Move {
-            entries: &places.iter().map(|it| &entries[*it]).collect::<Vec<_>>(),
-            plan,
-            place: places.partition_point(|it| *it < place),
-            group,
-            from,
-            to,
-        };
-        moved.describe(cause)
-    };
-    moves(entries).map(describe).collect()
+        let entries = &Vec::from_iter(places.iter().map(|it| &entries[*it]));
+        for (place, from, cause) in moves {
+            let moved = Move {
+                entries,
+                plan,
+                place: places.partition_point(|it| *it < place),
+                group,
+                from,
+                to,
+            };
+            described.insert(place, moved.describe(cause));
+        }
+    }
+    described.into_values().collect()
 }
 
 /// The moves that a log entry can be relevant to.
@@ -121,21 +131,18 @@ impl Move<'_> {
         let start = self.entries[began].at;
         let committed = self.entries[self.place].at;
         let before = &self.entries[began..=self.place];
+        let next = self.next_move();
         let after = &self.entries[self.place..];
+        let after = &after[..after.partition_point(|entry| entry.at <= next)];
         let detected = first(before, |entry| self.is_symptom(entry));
         let viewed = first(before, |entry| self.is_view(entry));
         let held = last(before, |entry| self.is_quorum(entry)).filter(|_| viewed.is_some());
-        let next = self.next_move();
-        let online = first(after, |entry| self.is_online(entry)).filter(|at| *at <= next);
+        let online = first(after, |entry| self.is_online(entry));
         let until = online.unwrap_or(next);
         let disks = last(before, |entry| self.is_disk(entry));
         let disks = last(after, |entry| entry.at <= until && self.is_disk(entry)).or(disks);
         let waited = self.wait_end(began, until);
-        let ready = online.and_then(|at| {
-            last(after, |entry| {
-                entry.at <= next && self.ends_warm_up(entry, at)
-            })
-        });
+        let ready = online.and_then(|at| last(after, |entry| self.ends_warm_up(entry, at)));
         let end = ready.or(online);
         let mut clock = PhaseClock(start);
         let phases = Phases {
