@@ -86,10 +86,14 @@ impl Builder<'_> {
                         .omit("affinity rules that only choose among nodes", rule.name());
                 }
                 () if parts && can_enforce && groups.len() > 1 => self.keep_apart(rule, &groups)?,
-                () if is_known && groups.len() < 2 => {
-                    self.notes
-                        .omit("affinity rules with fewer than two roles", rule.name());
+                () if is_known && groups.is_empty() => {
+                    self.notes.omit("affinity rules without roles", rule.name());
                 }
+                // Nobody keeps a role apart from nothing, so the listing has probably lost one.
+                () if is_known && groups.len() == 1 => self.notes.doubt(
+                    "these affinity rules list only one role to keep apart",
+                    rule.name(),
+                ),
                 // The audit finds the failures in which such a rule matters.
                 () if is_known => {
                     is_lacking = true;
