@@ -28,8 +28,7 @@ const DEFAULT_BACKEND: Backend = if cfg!(live) {
     Backend::Sim
 };
 
-/// Start a lab, or apply changes to a kept one, and leave it running; returns when the cluster has
-/// quorum
+/// Start a lab or update a kept one, and leave it running; returns once it has quorum
 #[derive(Debug, Args)]
 pub(crate) struct Up {
     /// The lab file, or the name of a built-in lab
