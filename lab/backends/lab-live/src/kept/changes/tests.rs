@@ -123,7 +123,7 @@ fn what_has_data_or_an_identity_is_named_and_not_applied() {
             "`own-disk` of n2",
         ),
         ("    db:", "    shop:", "role shop is new"),
-        ("10.0.0.100", "10.0.0.101", "Address of "),
+        ("10.0.0.100", "10.0.0.101", "address of "),
     ] {
         let changes = after(old, new);
         assert!(
