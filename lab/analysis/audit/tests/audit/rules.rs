@@ -77,7 +77,7 @@ fn a_rule_beside_classes_that_are_not_enforced_needs_a_spare_node() {
 }
 
 #[test]
-fn a_rule_of_one_role_cannot_matter_and_one_of_unknown_roles_may() {
+fn a_rule_without_roles_cannot_matter_and_one_that_lacks_some_may() {
     let verdict = |groups| {
         audit(&with_rule(
             hyper_v(2, SHARE),
@@ -86,6 +86,7 @@ fn a_rule_of_one_role_cannot_matter_and_one_of_unknown_roles_may() {
         ))
         .verdict
     };
-    assert_eq!(verdict(&["vm1"]), Verdict::Passed);
+    assert_eq!(verdict(&[]), Verdict::Passed);
+    assert_eq!(verdict(&["vm1"]), Verdict::Inconclusive);
     assert_eq!(verdict(&["vm1", "vm9"]), Verdict::Inconclusive);
 }
