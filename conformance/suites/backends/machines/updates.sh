@@ -187,10 +187,11 @@ part_updates() {
         with_lab with_flag --replace exits 3 'cannot build'
     check "a snapshot from before all updates restores" exits 0 'is up' restore first --wait
     check "with its image and files" has app 'echo $VERSION $COLOUR $(cat /note)' '0 red mine'
-    check "stop" exits 0 'is stopped' stop
-    check "another engine is refused" refuses_another_engine
     volume=$(docker inspect -f '{{range .Mounts}}{{.Name}}{{end}}' "$(containers -f name=-app)")
-    docker rm "$(containers -f name=-app)" >/dev/null
+    docker rm -f "$(containers -f name=-app)" >/dev/null
+    check "stop names a container that was removed by hand" \
+        exits 0 'no longer has the container of app' stop
+    check "another engine is refused" refuses_another_engine
     check "down" exits 0 'is down' down updates
     check "no container is left" test -z "$(containers)"
     check "nor the volume of one that was removed by hand" \

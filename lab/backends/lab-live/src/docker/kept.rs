@@ -129,11 +129,8 @@ pub(super) fn lost(machine: &str) -> String {
 pub(crate) fn losses(lab: &LabFolder) -> Result<Vec<String>, LabError> {
     let mut origins = read(lab.path())?;
     if !origins.is_empty() {
-        let existing = sweep::containers(&Engine::of(lab)?, lab.uid())?;
-        origins.retain(|machine, origin| {
-            let name = container_name(lab.uid(), machine);
-            origin.is_created && !existing.iter().any(|it| it.names().any(|it| it == name))
-        });
+        let existing = sweep::machines(&Engine::of(lab)?, lab.uid())?;
+        origins.retain(|machine, origin| origin.is_created && !existing.contains(machine));
     }
     Ok(origins.keys().map(|it| lost(it)).collect())
 }
@@ -147,10 +144,9 @@ pub(crate) fn save(lab: &LabFolder, to: &Path) -> Result<(), LabError> {
     let engine = Engine::of(lab)?;
     let id = Uid::new().map_err(LabError::system("cannot draw the snapshot's id"))?;
     fs::create_dir(to.join(FOLDER)).map_err(LabError::path("create", to))?;
-    let existing = sweep::containers(&engine, lab.uid())?;
+    let existing = sweep::machines(&engine, lab.uid())?;
     let saved = in_parallel(origins, |(machine, origin)| {
         let name = container_name(lab.uid(), &machine);
-        let exists = existing.iter().any(|it| it.names().any(|it| it == name));
         let mut saved = Origin {
             is_created: false,
             ..origin.clone()
@@ -160,7 +156,7 @@ pub(crate) fn save(lab: &LabFolder, to: &Path) -> Result<(), LabError> {
             let number = origin.volumes.iter().position(|it| it == volume)?;
             Some(archive(lab.path(), &machine, number)).filter(|it| it.exists())
         };
-        if exists {
+        if existing.contains(&machine) {
             let tag = format!("{id}-{machine}");
             engine.commit(&name, REPOSITORY, &tag)?;
             (saved.image, saved.volumes) = (format!("{REPOSITORY}:{tag}"), engine.volumes(&name)?);

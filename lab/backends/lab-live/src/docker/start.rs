@@ -47,11 +47,11 @@ impl Docker {
         let (began, count) = (Instant::now(), bodies.len());
         let (progress, name_of) = (self.docker_options.progress, container_name);
         let names = bodies.iter().map(|it| name_of(lab.uid(), &it.0)).collect();
-        let existing = sweep::containers(&self.engine, lab.uid())?;
+        let existing = sweep::machines(&self.engine, lab.uid())?;
         let one = |(machine, mut body): (String, ContainerCreateBody)| {
             let (name, origin) = (name_of(lab.uid(), &machine), origins.get(&machine));
             let mut volumes = Vec::new();
-            if !existing.iter().any(|it| it.names().any(|it| it == name)) {
+            if !existing.contains(&machine) {
                 if origin.is_some_and(|it| it.is_created) {
                     progress(&format!("warning: {}", kept::lost(&machine)));
                 }

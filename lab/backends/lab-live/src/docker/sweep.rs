@@ -38,7 +38,15 @@ pub(crate) fn halt(lab: &LabFolder) -> Result<(), LabError> {
     in_parallel(containers(&engine, lab.uid())?, |it| engine.kill(&it.id)).map(drop)
 }
 
-pub(super) fn containers(engine: &Engine, lab: &Uid) -> Result<Vec<Listed>, LabError> {
+/// Returns the machines of a lab whose container exists.
+pub(super) fn machines(engine: &Engine, lab: &Uid) -> Result<BTreeSet<String>, LabError> {
+    let (listed, prefix) = (containers(engine, lab)?, container_name(lab, ""));
+    let names = listed.iter().flat_map(Listed::names);
+    let machines = names.filter_map(|name| name.strip_prefix(&prefix));
+    Ok(machines.map(str::to_owned).collect())
+}
+
+fn containers(engine: &Engine, lab: &Uid) -> Result<Vec<Listed>, LabError> {
     let mut listed = engine.containers(&format!("{LAB_LABEL}={lab}"))?;
     listed.retain(|it| lab_of(it).is_some());
     Ok(listed)

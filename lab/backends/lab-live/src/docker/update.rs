@@ -121,11 +121,8 @@ fn image_id(
     if origin.id.is_some() {
         return Ok(origin.id.clone());
     }
-    let (name, existing) = (
-        container_name(lab.uid(), machine),
-        sweep::containers(engine, lab.uid())?,
-    );
-    let mut image = match existing.iter().any(|it| it.names().any(|it| it == name)) {
+    let name = container_name(lab.uid(), machine);
+    let mut image = match sweep::machines(engine, lab.uid())?.contains(machine) {
         true => engine.inspect(&name)?["Image"].as_str().map(str::to_owned),
         false => Some(origin.image.clone()),
     };
