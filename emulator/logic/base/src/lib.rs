@@ -6,6 +6,7 @@
 //! I/O or reads a clock; time and entropy are arguments.
 
 pub mod code;
+mod deadlines;
 mod defaults;
 mod dns_fault;
 mod entry_point;
@@ -37,6 +38,7 @@ mod timers;
 mod version;
 mod witness_log;
 
+pub use deadlines::Deadlines;
 pub use defaults::{Defaults, DiskFence};
 pub use dns_fault::DnsFault;
 pub use entry_point::{EntryName, EntryResult, EntryScript, EntryScripts};

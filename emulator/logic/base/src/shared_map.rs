@@ -42,6 +42,12 @@ impl<K, V> SharedMap<K, V> {
         self.len == 0
     }
 
+    /// Returns whether both are clones of one map, and neither has been changed since.
+    #[must_use]
+    pub fn is_clone_of(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.chunks, &other.chunks)
+    }
+
     /// Iterates over the entries in ascending key order.
     #[must_use]
     pub fn iter(&self) -> Iter<'_, K, V> {
@@ -100,7 +106,7 @@ impl<K: Ord, V> SharedMap<K, V> {
     where
         V: PartialEq,
     {
-        let is_same = Arc::ptr_eq(&self.chunks, &after.chunks);
+        let is_same = self.is_clone_of(after);
         let (mut old, mut new) = (self.iter(), after.iter());
         std::iter::from_fn(move || (!is_same).then(|| next_difference(&mut old, &mut new))?)
     }

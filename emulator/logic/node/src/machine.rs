@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use base::{
-    DiskId, HaltReason, Incarnation, Manager, NetworkId, NodeId, NodeStanding, NodeState, Notice,
+    HaltReason, Incarnation, Manager, NetworkId, NodeId, NodeStanding, NodeState, Notice,
     Now, Outbox, QuorumState, Rng, Timestamp,
 };
 use bottom::clusdisk::Clusdisk;
@@ -271,7 +271,7 @@ impl Node {
             groups: facts.objects.groups.clone(),
             running: self.top.running.clone(),
             events: Arc::clone(&self.top.events),
-            disks: self.held_disks(),
+            disks: self.clusdisk.manager.held().clone(),
             networks: topology.networks,
             interfaces: topology.interfaces,
             volumes: self.bottom.volumes.clone(),
@@ -281,13 +281,9 @@ impl Node {
         }
     }
 
-    fn held_disks(&self) -> Vec<DiskId> {
-        self.clusdisk.manager.held().collect()
-    }
-
     fn holds_witness_disk(&self) -> bool {
-        let is_witness = |disk| self.middle.settings.witness == Witness::Disk(disk);
-        self.clusdisk.manager.held().any(is_witness)
+        let held = self.clusdisk.manager.held();
+        matches!(self.middle.settings.witness, Witness::Disk(disk) if held.contains_key(&disk))
     }
 
     fn state(&self) -> NodeState {

@@ -55,7 +55,7 @@ pub struct NodeSnapshot {
     /// The event log, oldest first, including events replicated from other members.
     pub events: Arc<Vec<Arc<EventRecord>>>,
     /// The disks whose reservation this node believes it holds.
-    pub disks: Vec<DiskId>,
+    pub disks: SharedMap<DiskId, ()>,
     /// Whether this node believes it holds the witness disk's reservation or the witness share's
     /// lock.
     pub witness_held: bool,

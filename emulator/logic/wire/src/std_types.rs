@@ -161,6 +161,19 @@ impl<K: Sample + Ord, V: Sample> Sample for BTreeMap<K, V> {
 }
 
 /// Encodes like a `BTreeMap`.
+/// No bytes, so a map without values is encoded as the list of its keys.
+impl Codec for () {
+    fn encode(&self, _: &mut Writer) {}
+
+    fn decode(_: &mut Reader<'_>) -> Result<Self, DecodeError> {
+        Ok(())
+    }
+}
+
+impl Sample for () {
+    fn sample(_: &mut Source<'_>) -> Self {}
+}
+
 impl<K: Codec + Ord + Clone, V: Codec + Clone> Codec for SharedMap<K, V> {
     fn encode(&self, writer: &mut Writer) {
         encode_map(self.len(), self, writer);

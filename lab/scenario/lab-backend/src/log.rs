@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use base::{DiskId, EntryResult, GroupId, HaltReason, NodeId, Notice, StateChangeCause, Timestamp};
+use base::{DiskId, EntryResult, GroupId, HaltReason, NodeId, Notice, SharedMap, StateChangeCause, Timestamp};
 use lab_environment::{Fault, FaultId};
 use lab_file::model::HoldTimer;
 use top::api::AdminCommand;
@@ -94,12 +94,15 @@ pub struct Log {
     entries: Vec<Entry>,
     /// How many of the oldest entries a bounded log has removed.
     dropped: usize,
-    /// Of the entries that [`Self::keep_last`] has removed, those that still matter: faults that
-    /// were active, and the last move of each group.
+    /// Of the entries that [`Self::keep_last`] has removed, the faults that were active.
     lasting: Vec<Entry>,
-    /// The failovers that neither `lasting` nor `entries` shows.
-    earlier_failovers: BTreeMap<GroupId, u32>,
+    /// The node to which each group has moved last, and how often it has failed over.
+    failovers: SharedMap<GroupId, (NodeId, u32)>,
 }
+
+/// The end that a log had at some time; see [`Log::rewind`].
+#[derive(Debug)]
+pub struct LogEnd(usize, SharedMap<GroupId, (NodeId, u32)>);
 
 impl Log {
     /// Creates an empty log that retains all entries if `keep` is set, or else only recent ones.
@@ -110,7 +113,7 @@ impl Log {
             entries: Vec::new(),
             dropped: 0,
             lasting: Vec::new(),
-            earlier_failovers: BTreeMap::new(),
+            failovers: SharedMap::default(),
         }
     }
 
@@ -139,10 +142,7 @@ impl Log {
     /// Returns how often a group has failed over.
     #[must_use]
     pub fn failover_count(&self, of: GroupId) -> u32 {
-        let all = failovers(self.lasting.iter().chain(&self.entries));
-        let earlier = self.earlier_failovers.get(&of).copied().unwrap_or(0);
-        all.filter(|group| *group == of)
-            .fold(earlier, |count, _| count + 1)
+        self.failovers.get(&of).map_or(0, |(_, count)| *count)
     }
 
     /// Removes all entries but the last `count`, and returns how many those were. Active faults and
@@ -152,19 +152,8 @@ impl Log {
         let mut old = std::mem::take(&mut self.lasting);
         old.extend(self.entries.drain(..removed));
         self.dropped += removed;
-        let last_moves = BTreeMap::from_iter(old.iter().filter_map(|entry| match entry.what {
-            What::Notice(_, Notice::GroupMoved { group, .. }) => Some((group, entry)),
-            _ => None,
-        }));
-        let faults = active_faults(&old).into_iter().map(|(_, entry)| entry);
-        self.lasting = faults.chain(last_moves.into_values()).cloned().collect();
-        for group in failovers(&old) {
-            *self.earlier_failovers.entry(group).or_default() += 1;
-        }
-        for group in failovers(&self.lasting) {
-            let count = self.earlier_failovers.entry(group).or_default();
-            *count = count.saturating_sub(1);
-        }
+        let faults = active_faults(&old).into_iter();
+        self.lasting = faults.map(|(_, entry)| entry.clone()).collect();
         removed
     }
 
@@ -187,12 +176,28 @@ impl Log {
             .unwrap_or_default()
     }
 
-    /// Removes all entries but the first `count`.
-    pub fn truncate(&mut self, count: usize) {
+    /// Returns the present end of a log that retains all entries.
+    #[must_use]
+    pub fn end(&self) -> LogEnd {
+        LogEnd(self.entries.len(), self.failovers.clone())
+    }
+
+    /// Removes what was added after an earlier end.
+    pub fn rewind(&mut self, LogEnd(count, failovers): LogEnd) {
         self.entries.truncate(count);
+        self.failovers = failovers;
     }
 
     fn add(&mut self, at: Timestamp, what: What) {
+        if let What::Notice(_, notice) = &what
+            && let Notice::GroupMoved { group, to, .. } = *notice
+        {
+            let last = self.failovers.get(&group).map(|(owner, _)| *owner);
+            let moved = new_move(notice, last);
+            let is_failover = moved.is_some_and(|(_, cause)| cause == StateChangeCause::Failover);
+            let count = self.failover_count(group) + u32::from(is_failover);
+            self.failovers.insert(group, (to, count));
+        }
         if !self.keep && self.entries.len() >= 2 * RECENT_MAX {
             self.entries.drain(..RECENT_MAX);
             self.dropped += RECENT_MAX;
@@ -208,30 +213,26 @@ pub fn moves<'e>(
     let mut owners: BTreeMap<GroupId, NodeId> = BTreeMap::new();
     let entries = entries.into_iter().enumerate();
     entries.filter_map(move |(place, entry)| {
-        let What::Notice(
-            _,
-            Notice::GroupMoved {
-                group,
-                from,
-                to,
-                cause,
-            },
-        ) = &entry.what
-        else {
+        let What::Notice(_, notice @ Notice::GroupMoved { group, to, .. }) = &entry.what else {
             return None;
         };
-        // A move may be logged more than once. A group that starts with a new cluster has not
-        // moved.
-        let is_new = owners.insert(*group, *to) != Some(*to);
-        let from = from.filter(|from| is_new && from != to)?;
-        Some((place, *group, (from, *to), *cause))
+        let (from, cause) = new_move(notice, owners.insert(*group, *to))?;
+        Some((place, *group, (from, *to), cause))
     })
 }
 
-/// Iterates over the group of each failover.
-fn failovers<'e>(entries: impl IntoIterator<Item = &'e Entry>) -> impl Iterator<Item = GroupId> {
-    let all = moves(entries);
-    all.filter_map(|(_, group, _, cause)| (cause == StateChangeCause::Failover).then_some(group))
+/// Returns the old owner and the cause of a move, given the node of the group's `last` move.
+///
+/// A move may be logged more than once. A group that starts with a new cluster has not moved.
+fn new_move(notice: &Notice, last: Option<NodeId>) -> Option<(NodeId, StateChangeCause)> {
+    let Notice::GroupMoved {
+        from, to, cause, ..
+    } = *notice
+    else {
+        return None;
+    };
+    let from = from.filter(|from| last != Some(to) && *from != to)?;
+    Some((from, cause))
 }
 
 fn active_faults<'e>(entries: impl IntoIterator<Item = &'e Entry>) -> Vec<(FaultId, &'e Entry)> {

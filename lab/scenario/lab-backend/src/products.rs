@@ -23,14 +23,17 @@ pub fn update_products(world: &mut impl Backend) {
 }
 
 fn update(world: &mut dyn Backend) {
-    let mut products = std::mem::take(world.state_mut().outside.products_mut());
+    let mut products = std::mem::take(world.untouched_state_mut().outside.products_mut());
     let effects = effects_of_update(world, world.now(), &mut products);
     for call in effects.calls {
         let request = requests::call(world, call.node, call.command.clone());
         products.called(&call.command, request);
     }
     wake_at(world, products.deadline());
-    *world.state_mut().outside.products_mut() = products;
+    *world.untouched_state_mut().outside.products_mut() = products;
+    if effects.changes_held_writes {
+        world.untouched_state_mut().touch_all();
+    }
     if let Some(disks) = effects.detached {
         world.state_mut().disk_paths.set_detached(disks);
         io_hold::update_paths(world);
@@ -41,7 +44,7 @@ fn update(world: &mut dyn Backend) {
     }
     for (node, resource, event) in effects.events {
         let (now, notice) = (world.now(), Notice::OfProduct { resource, event });
-        world.state_mut().log_notice(now, node, notice);
+        world.untouched_state_mut().log_notice(now, node, notice);
     }
     world.check(&Change::Products);
 }
@@ -81,7 +84,7 @@ fn wake_at(world: &mut dyn Backend, deadline: Option<Timestamp>) {
         .zip(any)
         .filter(|(at, _)| armed.is_none_or(|it| *at < it))
     {
-        world.state_mut().products_wake_at = Some(at);
+        world.untouched_state_mut().products_wake_at = Some(at);
         backend::control(
             world,
             node,

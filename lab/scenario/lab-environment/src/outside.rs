@@ -7,12 +7,12 @@ mod migration;
 mod records;
 mod thing;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
 use base::limits::NETWORKS_MAX;
 use base::migration::{Migration, PREPARE_MOVE, PREPARE_OFFLINE};
-use base::{NetworkId, NodeId, NodeSet, ResourceId, code};
+use base::{NetworkId, NodeId, NodeSet, ResourceId, SharedMap, code};
 use lab_plan::Plan;
 use top::rcm::ResourceParameters;
 use top::restype::{Check, Runner};
@@ -38,8 +38,8 @@ pub struct RunChange {
 #[derive(Clone, Debug)]
 pub struct Outside {
     served: BTreeMap<Thing, NodeSet>,
-    /// The things that more than one node has ever served at once; nearly always none.
-    contested: BTreeSet<Thing>,
+    /// The things that more than one node serves, according to `served`.
+    shared: SharedMap<Thing, NodeSet>,
     /// The machines' own addresses, each with the machine's id on the networks and, for a member of
     /// the cluster, its node id.
     machines: BTreeMap<Thing, (Station, Option<NodeId>)>,
@@ -60,7 +60,7 @@ pub struct Outside {
     reports: BTreeMap<ResourceId, Outcome>,
     runs: BTreeMap<ResourceId, NodeSet>,
     /// The resources that run on more than one node, according to `runs`.
-    twice: BTreeSet<ResourceId>,
+    twice: SharedMap<ResourceId, NodeSet>,
     changes: Vec<RunChange>,
     memory: memory::Memory,
     products: Products,
@@ -88,8 +88,9 @@ impl Outside {
     }
 
     /// Returns every resource that runs on more than one node, with its nodes.
-    pub fn running_twice(&self) -> impl Iterator<Item = (ResourceId, NodeSet)> + '_ {
-        self.twice.iter().map(|it| (*it, self.runs(*it)))
+    #[must_use]
+    pub fn running_twice(&self) -> &SharedMap<ResourceId, NodeSet> {
+        &self.twice
     }
 
     /// Returns the nodes that serve a thing.
@@ -109,7 +110,7 @@ impl Outside {
     pub fn with(names: Names) -> Self {
         Self {
             served: BTreeMap::new(),
-            contested: BTreeSet::new(),
+            shared: SharedMap::default(),
             machines: BTreeMap::new(),
             neighbours: BTreeMap::new(),
             names,
@@ -118,7 +119,7 @@ impl Outside {
             flags: BTreeMap::new(),
             reports: BTreeMap::new(),
             runs: BTreeMap::new(),
-            twice: BTreeSet::new(),
+            twice: SharedMap::default(),
             changes: Vec::new(),
             memory: memory::Memory::default(),
             products: Products::default(),
@@ -260,9 +261,19 @@ impl Outside {
     }
 
     /// Returns the things that more than one node serves.
-    pub fn shared(&self) -> impl Iterator<Item = (&Thing, NodeSet)> {
-        let things = self.contested.iter().map(|it| (it, self.served(it)));
-        things.filter(|(_, nodes)| nodes.len() > 1)
+    #[must_use]
+    pub fn shared(&self) -> &SharedMap<Thing, NodeSet> {
+        &self.shared
+    }
+
+    /// Changes the nodes that serve a thing.
+    fn set_served(&mut self, thing: Thing, change: impl FnOnce(NodeSet) -> NodeSet) {
+        let nodes = change(self.served(&thing));
+        match nodes.len() {
+            0 | 1 => self.shared.remove(&thing),
+            _ => self.shared.insert(thing.clone(), nodes),
+        };
+        self.served.insert(thing, nodes);
     }
 
     /// Starts a resource on a node. `awake` are the nodes that are able to answer packets.
@@ -323,10 +334,7 @@ impl Outside {
                 self.shares.insert(resource, thing.clone());
                 self.flags.insert(thing.clone(), 0);
             }
-            if !self.served(&thing).without(node).is_empty() {
-                self.contested.insert(thing.clone());
-            }
-            self.served.entry(thing).or_default().insert(node);
+            self.set_served(thing, |nodes| nodes.union(NodeSet::one(node)));
         }
         self.set_running(node, resource, true);
     }
@@ -348,10 +356,8 @@ impl Outside {
 
     /// Marks a resource as stopped on a node.
     pub fn release(&mut self, node: NodeId, resource: ResourceId, parameters: &ResourceParameters) {
-        if let Some(thing) = Thing::of(resource, parameters)
-            && let Some(nodes) = self.served.get_mut(&thing)
-        {
-            nodes.remove(node);
+        if let Some(thing) = Thing::of(resource, parameters) {
+            self.set_served(thing, |nodes| nodes.without(node));
         }
         self.names.forget(resource);
         self.following.remove(&(node, resource));
@@ -364,9 +370,7 @@ impl Outside {
         let here = self.running().filter(|(_, nodes)| nodes.contains(node));
         let here: Vec<ResourceId> = here.map(|(resource, _)| resource).collect();
         for resource in here {
-            if let Some(nodes) = self.served.get_mut(&Thing::Program(resource)) {
-                nodes.remove(node);
-            }
+            self.set_served(Thing::Program(resource), |nodes| nodes.without(node));
             self.set_running(node, resource, false);
         }
     }
@@ -399,7 +403,7 @@ impl Outside {
     /// Removes a share on all nodes, without notifying its resource.
     pub fn remove_share(&mut self, resource: ResourceId) {
         if let Some(thing) = self.shares.get(&resource) {
-            self.served.remove(thing);
+            self.set_served(thing.clone(), |_| NodeSet::EMPTY);
         }
     }
 
@@ -475,7 +479,7 @@ impl Outside {
         }
         match nodes.len() {
             0 | 1 => self.twice.remove(&resource),
-            _ => self.twice.insert(resource),
+            _ => self.twice.insert(resource, *nodes),
         };
         self.memory.set_running(node, resource, runs);
         self.products.set_running(node, resource, runs);

@@ -124,7 +124,7 @@ fn node_rows(
         "update lock",
         lock.map_or("nobody".to_owned(), |it| names.of_node(it)),
     );
-    let disks: Vec<String> = snapshot.disks.iter().map(|it| names.of_disk(*it)).collect();
+    let disks: Vec<String> = snapshot.disks.keys().map(|it| names.of_disk(*it)).collect();
     row("holds", disks.join(", "));
     let witness = if snapshot.witness_held {
         "held"

@@ -42,7 +42,8 @@ use lab_backend::log::Log;
 use lab_backend::observation::{Observation, Observer};
 use lab_file::model::Lab;
 pub use random::{Drawing, Drawn};
-pub use select::{groups_from, groups_of};
+pub use select::groups_of;
+pub(crate) use select::picks_group;
 pub use sides::Cut;
 use top::restype::Check;
 pub use tried::Tried;
@@ -279,7 +280,7 @@ impl Session {
     pub fn with_copy<T>(&mut self, play: impl FnOnce(&mut Self) -> T) -> Option<T> {
         // The log grows with the run, so lend it to the copy instead of cloning it.
         let mut log = std::mem::replace(&mut self.world.state_mut().log, Log::new(true));
-        let count = log.entries().len();
+        let end = log.end();
         let result = self.copy().map(|copy| {
             let mut copy: Box<Self> = copy;
             std::mem::swap(&mut log, &mut copy.world.state_mut().log);
@@ -287,7 +288,7 @@ impl Session {
             std::mem::swap(&mut log, &mut copy.world.state_mut().log);
             result
         });
-        log.truncate(count);
+        log.rewind(end);
         self.world.state_mut().log = log;
         result
     }

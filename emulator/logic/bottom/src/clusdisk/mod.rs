@@ -29,10 +29,10 @@ mod shared;
 mod tests;
 mod work;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use base::{DiskFence, DiskId, Incarnation, IoId, Manager, NodeId, Outbox, Timestamp};
+use base::{Deadlines, SharedMap, DiskFence, DiskId, Incarnation, IoId, Manager, NodeId, Outbox, Timestamp};
 use scsi::ReservationKey;
 
 pub use messages::{
@@ -67,6 +67,9 @@ pub struct Clusdisk {
     next_io: u64,
     flights: BTreeMap<IoId, DiskId>,
     disks: BTreeMap<DiskId, Disk>,
+    /// The disks whose fact says that they are held.
+    held: SharedMap<DiskId, ()>,
+    deadlines: Deadlines<DiskId>,
 }
 
 impl Clusdisk {
@@ -85,6 +88,8 @@ impl Clusdisk {
             next_io: 0,
             flights: BTreeMap::new(),
             disks: BTreeMap::new(),
+            held: SharedMap::default(),
+            deadlines: Deadlines::default(),
         }
     }
 
@@ -101,11 +106,9 @@ impl Clusdisk {
     }
 
     /// Returns the disks whose reservation this node believes that it holds.
-    pub fn held(&self) -> impl Iterator<Item = DiskId> + '_ {
-        self.disks
-            .iter()
-            .filter(|(_, disk)| disk.fact().held)
-            .map(|(id, _)| *id)
+    #[must_use]
+    pub fn held(&self) -> &SharedMap<DiskId, ()> {
+        &self.held
     }
 
     /// Emits a disk's pending commands and outputs, and publishes its fact if that has changed.
@@ -116,6 +119,12 @@ impl Clusdisk {
         disk.renew_lease();
         let fact = disk.fact();
         let (requests, outputs) = disk.take();
+        self.deadlines.set(id, disk.deadline());
+        match (before.held, fact.held) {
+            (false, true) => self.held.insert(id, ()),
+            (true, false) => self.held.remove(&id),
+            _ => None,
+        };
         if fact != before {
             out.push(Output::Publish { disk: id, fact });
         }
@@ -212,19 +221,15 @@ impl Manager for Clusdisk {
 
     #[inline]
     fn deadline(&self) -> Option<Timestamp> {
-        self.disks.values().filter_map(Disk::deadline).min()
+        self.deadlines.first()
     }
 
     fn expire(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output>) {
         let now = cx.now.mono;
-        let due = |disk: &Disk| disk.deadline().is_some_and(|at| at <= now);
-        while let Some(id) = self
-            .disks
-            .iter()
-            .find(|(_, disk)| due(disk))
-            .map(|(id, _)| *id)
-        {
-            self.with_disk(id, out, |disk| disk.expire(now));
+        for id in BTreeSet::from_iter(self.deadlines.due(now)) {
+            while self.deadlines.get(id).is_some_and(|at| at <= now) {
+                self.with_disk(id, out, |disk| disk.expire(now));
+            }
         }
     }
 

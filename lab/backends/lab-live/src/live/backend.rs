@@ -32,7 +32,7 @@ impl Deref for Live {
 }
 
 impl Backend for Live {
-    fn state_mut(&mut self) -> &mut LabState {
+    fn untouched_state_mut(&mut self) -> &mut LabState {
         &mut self.state
     }
 

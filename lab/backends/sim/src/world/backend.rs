@@ -34,7 +34,7 @@ impl Deref for World {
 }
 
 impl Backend for World {
-    fn state_mut(&mut self) -> &mut LabState {
+    fn untouched_state_mut(&mut self) -> &mut LabState {
         &mut self.state
     }
 
@@ -47,10 +47,15 @@ impl Backend for World {
     }
 
     fn run_to_change(&mut self, limit: Timestamp) -> Stop {
-        self.run(limit)
+        let stop = self.run(limit);
+        self.state.touch_pending();
+        stop
     }
 
     fn control(&mut self, node: NodeId, command: MachineCommand<'_>) -> Result<(), Unable> {
+        if !matches!(command, MachineCommand::Schedule(..)) {
+            self.state.touch_all();
+        }
         if node.index() < self.servers.len() {
             self.control_machine(node, command);
         }
@@ -58,6 +63,7 @@ impl Backend for World {
     }
 
     fn apply(&mut self, command: FaultCommand<'_>) -> Result<(), Unable> {
+        self.state.touch_all();
         self.apply_fault(command);
         Ok(())
     }

@@ -34,6 +34,8 @@ impl World {
         // Store the snapshot only after the checkers have run, so that they can compare it with the
         // previous one.
         self.check(&Change::NodeSnapshot(&snapshot));
+        let before = self.state.snapshots[node.index()].take();
+        self.state.touch_differences(before.as_ref(), &snapshot);
         self.state.snapshots[node.index()] = Some(snapshot);
     }
 
@@ -58,6 +60,9 @@ impl World {
         } = notice
         {
             faults::on_restart(self, resource);
+        }
+        if let Notice::GroupMoved { group, .. } = notice {
+            self.state.touch_role(group);
         }
         self.check(&Change::Notice {
             node,
@@ -99,6 +104,7 @@ impl World {
     pub(super) fn holder_seen(&mut self, disk: DiskId, holder: Option<NodeId>) {
         if self.holders.insert(disk, holder) != Some(holder) {
             self.state.changes += 1;
+            self.state.touch_disk(disk);
             self.trace.world(self.now, &format!("{disk:?} {holder:?}"));
             self.check(&Change::Holder { disk, holder });
         }
@@ -110,6 +116,7 @@ impl World {
         if self.share_holder != holder {
             self.share_holder = holder;
             self.state.changes += 1;
+            self.state.touch_all();
             self.check(&Change::ShareHolder { holder });
         }
     }

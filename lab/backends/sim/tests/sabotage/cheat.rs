@@ -172,7 +172,7 @@ impl<const WHAT: u8> Cheated<WHAT> {
             self.looks.push((io, disk));
         }
         // The look of a node at its registration becomes a write to the boot sector.
-        let beside = !self.node.snapshot().disks.contains(&disk);
+        let beside = !self.node.snapshot().disks.contains_key(&disk);
         if WHAT == WRITES_FILE_SYSTEM && command == keys && beside {
             return Command::Write {
                 lba: BOOT_LBA,
@@ -235,7 +235,7 @@ impl<const WHAT: u8> Cheated<WHAT> {
             return outcome;
         };
         let (_, disk) = self.looks.swap_remove(place);
-        if !self.node.snapshot().disks.contains(&disk) {
+        if !self.node.snapshot().disks.contains_key(&disk) {
             return outcome;
         }
         match self.shown.iter().find(|(it, _)| *it == disk) {

@@ -10,6 +10,7 @@ mod fault_target;
 mod holds;
 mod overload;
 mod state;
+mod touched;
 
 use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
@@ -38,6 +39,7 @@ pub use fault_target::FaultTarget;
 pub use holds::IoHolds;
 pub use overload::Overload;
 pub use state::{BackendInfo, LabState};
+pub use touched::TouchCursor;
 
 /// The error for a fault or command that a backend cannot execute.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -82,8 +84,15 @@ pub struct MachineSeen {
 /// not from a record of the commands that it was given. The observations are the evidence that a
 /// fault has hit its targets.
 pub trait Backend: Any + Deref<Target = LabState> {
-    /// Returns the shared state for modification.
-    fn state_mut(&mut self) -> &mut LabState;
+    /// Returns the shared state for a modification that changes no role, or whose caller
+    /// [touches](LabState::touch_role) the roles that it changes.
+    fn untouched_state_mut(&mut self) -> &mut LabState;
+    /// Returns the shared state for any modification.
+    fn state_mut(&mut self) -> &mut LabState {
+        let state = self.untouched_state_mut();
+        state.touch_all();
+        state
+    }
 
     /// Returns the time since the lab began.
     fn now(&self) -> Timestamp;

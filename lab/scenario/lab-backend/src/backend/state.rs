@@ -24,6 +24,7 @@ use node::NodeSnapshot;
 use top::api::AdminCommand;
 
 use super::Unable;
+use super::touched::Touched;
 use crate::MachineState;
 use crate::backend::IoHolds;
 use crate::checkers::{Asked, Change, Checkers, Scene, is_active};
@@ -85,6 +86,7 @@ pub struct LabState {
     pub errors: Vec<String>,
     /// A counter of observable changes.
     pub changes: u64,
+    pub(super) touched: Touched,
     pub(crate) faults: ActiveFaults,
     /// The number of administrator requests so far.
     pub(crate) requests: u64,
@@ -122,6 +124,7 @@ impl LabState {
             checkers: Checkers::standard(),
             errors: Vec::new(),
             changes: 0,
+            touched: Touched::default(),
             faults: ActiveFaults::default(),
             requests: 0,
             products_wake_at: None,
@@ -248,6 +251,7 @@ impl LabState {
         self.outside.names_mut().follow(&snapshot.hive);
         if is_active(snapshot) && self.plan.follow(&snapshot.hive, snapshot.tag) {
             self.outside.set_memory_needs(&self.plan.memory);
+            self.touch_all();
         }
     }
 

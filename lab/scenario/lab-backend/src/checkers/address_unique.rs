@@ -1,14 +1,15 @@
 //! No address answers from two machines (ADDR-1). The exemptions are those of [`Exclusive`].
 
+use base::NodeSet;
 use lab_environment::outside::Thing;
 
 use super::exclusive::{Exclusive, Shared};
-use super::{Change, Checker, Exempt, Scene};
+use super::{Change, Checker, Exemptions, Scene};
 
 /// Checks the invariant `address-unique`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct AddressUnique {
-    exclusive: Exclusive,
+    exclusive: Exclusive<Thing>,
 }
 
 impl Checker for AddressUnique {
@@ -21,7 +22,7 @@ impl Checker for AddressUnique {
     }
 
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
-        let overlaps = scene.outside.shared().filter_map(|(thing, nodes)| {
+        let describe = |thing: &Thing, &nodes: &NodeSet| {
             let Thing::Address(network, address) = thing else {
                 return None;
             };
@@ -31,12 +32,13 @@ impl Checker for AddressUnique {
                 format!("{address} on {network} answers from {from}"),
                 None,
             ))
-        });
-        self.exclusive.check(scene, change, overlaps)
+        };
+        let overlaps = scene.outside.shared();
+        self.exclusive.check(scene, change, overlaps, describe)
     }
 
-    fn exempt(&self) -> &[Exempt] {
-        self.exclusive.exempt()
+    fn exempt(&self) -> Option<&Exemptions> {
+        Some(self.exclusive.exempt())
     }
 }
 

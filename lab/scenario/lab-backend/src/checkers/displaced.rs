@@ -71,6 +71,11 @@ impl Displaced {
         }
     }
 
+    /// Returns whether an exemption may depend on the disks of a resource.
+    pub(super) fn knows_disks(&self) -> bool {
+        !(self.losses.is_empty() && self.cleared.is_empty())
+    }
+
     pub(super) fn is_held(&self, node: NodeId, disk: DiskId) -> bool {
         self.held.contains(&(node, disk))
     }
@@ -108,7 +113,7 @@ impl Displaced {
 
 /// Returns a node's loss of a disk; `None` if it does not believe that it holds the disk.
 fn loss(scene: &Scene<'_>, (node, disk): (NodeId, DiskId)) -> Option<Loss> {
-    let snapshot = scene.snapshot(node).filter(|it| it.disks.contains(&disk))?;
+    let snapshot = scene.snapshot(node).filter(|it| it.disks.contains_key(&disk))?;
     let is_witness = Settings::read(&snapshot.hive).witness == Witness::Disk(disk);
     let view = snapshot.view.filter(|_| is_witness);
     Some(Loss {

@@ -74,7 +74,7 @@ use node::NodeSnapshot;
 use top::api::{AdminCommand, AdminReply};
 
 use overlaps::Overlaps;
-pub use overlaps::{Exempt, Overlap, Reason};
+pub use overlaps::{Exempt, Exemptions, Overlap, Reason};
 
 /// Why an incarnation (one run) of a cluster service ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -274,8 +274,8 @@ pub trait Checker: fmt::Debug + DynClone + Send {
 
     /// Returns the current overlaps (several nodes owning one exclusive thing) that would violate
     /// the rule if they were not exempt.
-    fn exempt(&self) -> &[Exempt] {
-        &[]
+    fn exempt(&self) -> Option<&Exemptions> {
+        None
     }
 }
 
@@ -411,10 +411,12 @@ impl Checkers {
                 causes::settings(scene, it)
             });
             let Err(what) = checker.see(scene, change) else {
-                overlaps.update(at, checker.exempt(), settings);
+                if let Some(exempt) = checker.exempt() {
+                    overlaps.update(at, exempt, settings);
+                }
                 return true;
             };
-            overlaps.update(at, &[], settings);
+            overlaps.update(at, &Exemptions::default(), settings);
             violations.push(Violation {
                 at: scene.now,
                 checker: checker.name(),

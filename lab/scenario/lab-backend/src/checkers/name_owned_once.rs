@@ -1,14 +1,15 @@
 //! No network name is served by two machines (NAME-1). The exemptions are those of [`Exclusive`].
 
+use base::NodeSet;
 use lab_environment::outside::Thing;
 
 use super::exclusive::{Exclusive, Shared};
-use super::{Change, Checker, Exempt, Scene};
+use super::{Change, Checker, Exemptions, Scene};
 
 /// Checks the invariant `name-owned-once`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct NameOwnedOnce {
-    exclusive: Exclusive,
+    exclusive: Exclusive<Thing>,
 }
 
 impl Checker for NameOwnedOnce {
@@ -21,7 +22,7 @@ impl Checker for NameOwnedOnce {
     }
 
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
-        let overlaps = scene.outside.shared().filter_map(|(thing, nodes)| {
+        let describe = |thing: &Thing, &nodes: &NodeSet| {
             let (Thing::Name(name) | Thing::Server(name)) = thing else {
                 return None;
             };
@@ -30,12 +31,13 @@ impl Checker for NameOwnedOnce {
                 format!("{name} is served by {}", scene.nodes(nodes)),
                 None,
             ))
-        });
-        self.exclusive.check(scene, change, overlaps)
+        };
+        let overlaps = scene.outside.shared();
+        self.exclusive.check(scene, change, overlaps, describe)
     }
 
-    fn exempt(&self) -> &[Exempt] {
-        self.exclusive.exempt()
+    fn exempt(&self) -> Option<&Exemptions> {
+        Some(self.exclusive.exempt())
     }
 }
 

@@ -15,13 +15,13 @@ use middle::settings::Settings;
 use node::NodeSnapshot;
 
 use super::grace::Grace;
-use super::{Change, Checker, Exempt, Reason, Scene, is_active};
+use super::{Change, Checker, Exempt, Exemptions, Reason, Scene, is_active};
 
 /// Checks the invariant `one-primary`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct OnePrimary {
     grace: Grace,
-    exempt: Vec<Exempt>,
+    exempt: Exemptions,
     splits: BTreeMap<[NodeId; 2], Split>,
 }
 
@@ -97,14 +97,16 @@ impl Checker for OnePrimary {
         self.check_length(scene)
     }
 
-    fn exempt(&self) -> &[Exempt] {
-        &self.exempt
+    fn exempt(&self) -> Option<&Exemptions> {
+        Some(&self.exempt)
     }
 }
 
 impl OnePrimary {
     fn check_length(&mut self, scene: &Scene<'_>) -> Result<(), String> {
-        self.exempt.clear();
+        if !self.exempt.is_empty() {
+            self.exempt = Exemptions::default();
+        }
         for ([one, other], split) in &mut self.splits {
             let nodes = split.views[0].union(split.views[1]);
             // A hung node answers heartbeats, so its loss goes undetected until the hang ends.
@@ -126,7 +128,7 @@ impl OnePrimary {
                     .or(held)
             };
             if let Some(reason) = reason {
-                self.exempt.push(Exempt::new(what(), reason));
+                self.exempt.insert(what(), Exempt::new(what(), reason));
             } else if scene.now.since(split.since) > split.limit + scene.lateness {
                 return Err(what());
             }

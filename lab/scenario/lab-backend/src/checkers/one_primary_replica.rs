@@ -4,13 +4,16 @@
 //! online elsewhere (reference section 16). The exemptions and findings are those of
 //! [`Exclusive`].
 
+use base::{NodeSet, ResourceId};
+
 use super::exclusive::{Exclusive, Shared};
-use super::{Change, Checker, Exempt, Scene};
+use super::{Change, Checker, Exemptions, Scene};
 
 /// Checks the invariant `one-primary-replica`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct OnePrimaryReplica {
-    exclusive: Exclusive,
+    /// Of each group, its primaries and those of them that have only a lease.
+    exclusive: Exclusive<ResourceId, (NodeSet, NodeSet)>,
 }
 
 impl Checker for OnePrimaryReplica {
@@ -32,19 +35,20 @@ impl Checker for OnePrimaryReplica {
         let groups = products
             .availability_groups()
             .filter(|(_, it)| !products.is_outdated() && it.primaries().len() > 1);
-        let overlaps = groups.map(|(resource, group)| {
-            let nodes = group.primaries();
-            let (name, on) = (scene.plan.names.of_resource(resource), scene.nodes(nodes));
+        let overlaps = groups.map(|(id, it)| (id, (it.primaries(), it.primaries_by_lease())));
+        let describe = |resource: &ResourceId, &(nodes, by_lease): &(NodeSet, NodeSet)| {
+            let (name, on) = (scene.plan.names.of_resource(*resource), scene.nodes(nodes));
             let what = format!("{name} has primary replicas on {on} at once");
-            Shared {
-                by_lease: group.primaries_by_lease(),
-                ..Shared::new(nodes, what, Some(resource))
-            }
-        });
-        self.exclusive.check(scene, change, overlaps)
+            Some(Shared {
+                by_lease,
+                ..Shared::new(nodes, what, Some(*resource))
+            })
+        };
+        self.exclusive
+            .check(scene, change, &overlaps.collect(), describe)
     }
 
-    fn exempt(&self) -> &[Exempt] {
-        self.exclusive.exempt()
+    fn exempt(&self) -> Option<&Exemptions> {
+        Some(self.exclusive.exempt())
     }
 }

@@ -3,9 +3,10 @@
 //! overlap does not count as a violation. A finding is an exempted overlap that follows from the
 //! cluster's settings.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
-use base::{NodeId, ResourceId, Timestamp};
+use base::{NodeId, ResourceId, SharedMap, Timestamp};
 use serde::{Deserialize, Serialize};
 
 /// Why an overlap does not count as a violation.
@@ -93,6 +94,9 @@ impl Exempt {
     }
 }
 
+/// The current exemptions of a checker, by their [description](Exempt::what).
+pub type Exemptions = SharedMap<String, Exempt>;
+
 /// An exempted overlap from its start to its end. When the reason changes, a new `Overlap` starts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Overlap {
@@ -119,7 +123,10 @@ impl Overlap {
 /// The exempted overlaps of a run.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Overlaps {
-    open: Vec<Overlap>,
+    /// The exemptions of each checker that has some, as of its last update.
+    seen: BTreeMap<&'static str, Exemptions>,
+    /// By checker and description, each with a number that gives the order of their starts.
+    open: BTreeMap<(&'static str, String), (usize, Overlap)>,
     closed: Vec<Overlap>,
 }
 
@@ -128,33 +135,39 @@ impl Overlaps {
     pub(super) fn update(
         &mut self,
         (checker, now): (&'static str, Timestamp),
-        current: &[Exempt],
+        current: &Exemptions,
         settings: impl Fn(&Exempt) -> Vec<(String, String)>,
     ) {
         if self.open.is_empty() && current.is_empty() {
             return;
         }
-        let is_over = |it: &mut Overlap| it.checker == checker && !current.contains(&it.exempt);
-        let until = Some(now);
-        let over = self.open.extract_if(.., is_over);
-        self.closed.extend(over.map(|it| Overlap { until, ..it }));
-        for exempt in current {
-            let is_it = |it: &Overlap| it.checker == checker && it.exempt == *exempt;
-            if !self.open.iter().any(is_it) {
-                self.open.push(Overlap {
+        let before = self.seen.insert(checker, current.clone());
+        let mut over = Vec::new();
+        for (what, _, exempt) in before.unwrap_or_default().diff(current) {
+            over.extend(self.open.remove(&(checker, what.clone())));
+            if let Some(exempt) = exempt {
+                let overlap = Overlap {
                     checker,
                     exempt: exempt.clone(),
                     from: now,
                     until: None,
                     settings: settings(exempt),
-                });
+                };
+                let number = self.closed.len() + over.len() + self.open.len();
+                self.open.insert((checker, what.clone()), (number, overlap));
             }
         }
+        over.sort_by_key(|(number, _)| *number);
+        let until = Some(now);
+        let over = over.into_iter().map(|(_, it)| Overlap { until, ..it });
+        self.closed.extend(over);
     }
 
     /// Iterates over the closed overlaps, then the open ones.
     pub(super) fn all(&self) -> impl Iterator<Item = &Overlap> {
-        self.closed.iter().chain(&self.open)
+        let mut open = Vec::from_iter(self.open.values());
+        open.sort_by_key(|(number, _)| *number);
+        self.closed.iter().chain(open.into_iter().map(|(_, it)| it))
     }
 }
 
@@ -164,16 +177,19 @@ mod tests {
 
     #[test]
     fn an_overlap_lasts_until_it_ends_or_has_another_reason() {
-        let exempt = |reason| Exempt::new("it runs twice".to_owned(), reason);
+        let exempt = |reason| {
+            let what = "it runs twice".to_owned();
+            Exemptions::from_iter([(what.clone(), Exempt::new(what, reason))])
+        };
         let mut overlaps = Overlaps::default();
-        overlaps.update(("one", Timestamp(1)), &[exempt(Reason::Paused)], |_| {
+        overlaps.update(("one", Timestamp(1)), &exempt(Reason::Paused), |_| {
             Vec::new()
         });
-        overlaps.update(("other", Timestamp(2)), &[], |_| Vec::new());
-        overlaps.update(("one", Timestamp(3)), &[exempt(Reason::Paused)], |_| {
+        overlaps.update(("other", Timestamp(2)), &Exemptions::default(), |_| Vec::new());
+        overlaps.update(("one", Timestamp(3)), &exempt(Reason::Paused), |_| {
             Vec::new()
         });
-        overlaps.update(("one", Timestamp(4)), &[exempt(Reason::Resuming)], |_| {
+        overlaps.update(("one", Timestamp(4)), &exempt(Reason::Resuming), |_| {
             Vec::new()
         });
         let all = overlaps

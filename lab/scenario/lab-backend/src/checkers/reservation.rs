@@ -6,20 +6,28 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use base::{DiskId, NodeId, Timestamp};
+use base::{Deadlines, DiskId, NodeId, NodeSet, SharedMap};
 use lab_environment::storage::ANSWER_DEADLINE;
 use lab_plan::Plan;
 
 use super::displaced::Displaced;
-use super::{Change, Checker, Exempt, Reason, Scene};
+use super::{Change, Checker, Exempt, Exemptions, Reason, Scene};
+
+/// A node's report that it holds a disk.
+type Belief = (NodeId, DiskId);
 
 /// Checks the invariant `reservation`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Reservation {
-    exempt: Vec<Exempt>,
+    exempt: Exemptions,
     displaced: Displaced,
     holders: BTreeMap<DiskId, NodeId>,
-    wrong_since: BTreeMap<(NodeId, DiskId), Timestamp>,
+    /// The disks that each node has reported last, by index.
+    beliefs: Vec<SharedMap<DiskId, ()>>,
+    /// The nodes that were frozen, and those that were hung, at the last change.
+    paused: (NodeSet, NodeSet),
+    /// Since when each wrong belief has had no exemption.
+    wrong_since: Deadlines<Belief>,
 }
 
 impl Checker for Reservation {
@@ -33,10 +41,11 @@ impl Checker for Reservation {
 
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
         // This change may end a mismatch, so first check whether the mismatch has lasted too long.
-        let bound = notice_bound(scene.plan) + scene.lateness;
-        let mut wrong = self.wrong_since.iter();
-        if let Some((belief, _)) = wrong.find(|(_, since)| scene.now.since(**since) > bound) {
-            return Err(describe(scene, *belief));
+        let is_late = |since| scene.now.since(since) > notice_bound(scene.plan) + scene.lateness;
+        if self.wrong_since.first().is_some_and(is_late) {
+            let mut wrong = self.wrong_since.keys();
+            let late = wrong.find(|it| self.wrong_since.get(*it).is_some_and(is_late));
+            return late.map_or(Ok(()), |it| Err(describe(scene, it)));
         }
         if let Change::Holder { disk, holder, .. } = change {
             match holder {
@@ -45,46 +54,70 @@ impl Checker for Reservation {
             };
         }
         self.displaced.see(scene, change);
-        self.compare(scene, change);
+        for belief in self.affected(scene, change) {
+            self.compare(scene, belief);
+        }
         Ok(())
     }
 
-    fn exempt(&self) -> &[Exempt] {
-        &self.exempt
+    fn exempt(&self) -> Option<&Exemptions> {
+        Some(&self.exempt)
     }
 }
 
 impl Reservation {
-    /// Records which nodes report holding a disk that the target has not reserved for them.
-    fn compare(&mut self, scene: &Scene<'_>, change: &Change<'_>) {
-        let before = std::mem::take(&mut self.wrong_since);
-        self.exempt.clear();
-        let shown = scene.shown(change);
-        let beliefs = shown.flat_map(|it| it.disks.iter().map(|disk| (it.node, *disk)));
-        for belief in beliefs.filter(|(node, disk)| self.holders.get(disk) != Some(node)) {
-            if scene.frozen.contains(belief.0) {
-                self.exempt.push(exempt(scene, belief));
-            } else if self.displaced.is_held(belief.0, belief.1) {
-                self.exempt
-                    .push(Exempt::new(describe(scene, belief), Reason::IoHeld));
-            } else {
-                let since = before.get(&belief).copied().unwrap_or(scene.now);
-                self.wrong_since.insert(belief, since);
+    /// Takes over what the nodes report now, and returns the beliefs that a change may affect.
+    fn affected(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Vec<Belief> {
+        let mut affected = Vec::new();
+        let paused = (scene.frozen, scene.hung);
+        let are_all_affected = std::mem::replace(&mut self.paused, paused) != paused;
+        self.beliefs
+            .resize_with(scene.snapshots.len(), SharedMap::default);
+        for (node, before) in NodeSet(u64::MAX).iter().zip(&mut self.beliefs) {
+            let snapshot = match change {
+                Change::NodeSnapshot(new) if new.node == node => Some(*new),
+                _ => scene.snapshot(node),
+            };
+            if snapshot.map_or(!before.is_empty(), |it| !it.disks.is_clone_of(before)) {
+                let disks = snapshot.map(|it| it.disks.clone()).unwrap_or_default();
+                affected.extend(before.diff(&disks).map(|(disk, ..)| (node, *disk)));
+                *before = disks;
+            }
+            match *change {
+                _ if are_all_affected => affected.extend(before.keys().map(|disk| (node, *disk))),
+                Change::Holder { disk, .. } | Change::IoHold { disk, .. } => {
+                    affected.extend(before.contains_key(&disk).then_some((node, disk)));
+                }
+                _ => {}
             }
         }
+        affected
+    }
+
+    /// Records whether a node reports holding a disk that the target has not reserved for it.
+    fn compare(&mut self, scene: &Scene<'_>, belief @ (node, disk): Belief) {
+        let is_wrong = self.beliefs[node.index()].contains_key(&disk)
+            && self.holders.get(&disk) != Some(&node);
+        let reason = match is_wrong {
+            true if scene.hung.intersection(scene.frozen).contains(node) => {
+                Some(Reason::ServiceHung)
+            }
+            true if scene.frozen.contains(node) => Some(Reason::Paused),
+            true if self.displaced.is_held(node, disk) => Some(Reason::IoHeld),
+            _ => None,
+        };
+        let since = self.wrong_since.get(belief).unwrap_or(scene.now);
+        self.wrong_since
+            .set(belief, (is_wrong && reason.is_none()).then_some(since));
+        let what = describe(scene, belief);
+        match reason {
+            Some(reason) => self.exempt.insert(what.clone(), Exempt::new(what, reason)),
+            None => self.exempt.remove(&what),
+        };
     }
 }
 
-fn exempt(scene: &Scene<'_>, belief: (NodeId, DiskId)) -> Exempt {
-    let reason = match scene.hung.contains(belief.0) {
-        true => Reason::ServiceHung,
-        false => Reason::Paused,
-    };
-    let what = describe(scene, belief);
-    Exempt::new(what, reason)
-}
-
-fn describe(scene: &Scene<'_>, (node, disk): (NodeId, DiskId)) -> String {
+fn describe(scene: &Scene<'_>, (node, disk): Belief) -> String {
     let (node, disk) = (scene.node(node), scene.plan.names.of_disk(disk));
     format!("{node} still believes to hold {disk}, which the target denies")
 }
@@ -105,7 +138,7 @@ mod tests {
 
     fn holds(by: u8, epoch: u64) -> node::NodeSnapshot {
         let mut snapshot = active(by, epoch, &[1, 2]);
-        snapshot.disks = vec![DiskId(0)];
+        snapshot.disks = [(DiskId(0), ())].into_iter().collect();
         snapshot
     }
 

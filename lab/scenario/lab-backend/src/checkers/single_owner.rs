@@ -4,13 +4,15 @@
 //! Other resources are safe from running twice only if the surviving nodes wait for a lost owner to
 //! stop. [`Exclusive`] defines the cases that are tolerated.
 
+use base::{NodeSet, ResourceId};
+
 use super::exclusive::{Exclusive, Shared};
-use super::{Change, Checker, Exempt, Scene};
+use super::{Change, Checker, Exemptions, Scene};
 
 /// Checks the invariant `single-owner`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct SingleOwner {
-    exclusive: Exclusive,
+    exclusive: Exclusive<ResourceId>,
 }
 
 impl Checker for SingleOwner {
@@ -23,19 +25,17 @@ impl Checker for SingleOwner {
     }
 
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
-        let overlaps = scene.outside.running_twice().map(|(resource, nodes)| {
-            let (name, on) = (scene.plan.names.of_resource(resource), scene.nodes(nodes));
-            Shared::new(
-                nodes,
-                format!("{name} runs on {on} at once"),
-                Some(resource),
-            )
-        });
-        self.exclusive.check(scene, change, overlaps)
+        let describe = |resource: &ResourceId, nodes: &NodeSet| {
+            let (name, on) = (scene.plan.names.of_resource(*resource), scene.nodes(*nodes));
+            let what = format!("{name} runs on {on} at once");
+            Some(Shared::new(*nodes, what, Some(*resource)))
+        };
+        let overlaps = scene.outside.running_twice();
+        self.exclusive.check(scene, change, overlaps, describe)
     }
 
-    fn exempt(&self) -> &[Exempt] {
-        self.exclusive.exempt()
+    fn exempt(&self) -> Option<&Exemptions> {
+        Some(self.exclusive.exempt())
     }
 }
 
@@ -144,7 +144,7 @@ mod tests {
                 event,
             };
             let mut owner = active(1, 5, &[1, 2]);
-            owner.disks = vec![disk];
+            owner.disks = [(disk, ())].into_iter().collect();
             harness.shows(owner);
             harness.runs(1, resource(name).0, true);
             harness.sees(&hold(HoldEvent::Began(HoldTimer::ISCSI)));

@@ -166,7 +166,8 @@ impl<C: Checker> Harness<C> {
 
     /// Returns the reasons of the current exemptions.
     pub(super) fn exempt(&self) -> Vec<Reason> {
-        self.checker.exempt().iter().map(|it| it.reason).collect()
+        let exempt = self.checker.exempt().into_iter().flatten();
+        exempt.map(|(_, it)| it.reason).collect()
     }
 
     pub(super) fn sees(&mut self, change: &Change<'_>) {

@@ -47,6 +47,11 @@ impl Listener {
 }
 
 impl Balancers {
+    /// Iterates over the online addresses that need a load balancer.
+    pub(super) fn addresses(&self) -> impl Iterator<Item = ResourceId> {
+        self.listeners.keys().map(|(_, address)| *address)
+    }
+
     pub(super) fn is_empty(&self) -> bool {
         self.probes.addresses.is_empty() && self.listeners.is_empty()
     }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use base::migration::Migration;
-use base::{DiskId, NodeId, NodeSet, NodeStanding, ResourceId, Timestamp, code};
+use base::{Deadlines, DiskId, NodeId, NodeSet, NodeStanding, ResourceId, Timestamp, code};
 use lab_file::model::GuestState;
 
 use super::Guest;
@@ -33,13 +33,12 @@ struct Hosts {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Guests {
     all: BTreeMap<ResourceId, Guest>,
-    /// The guests that were changed since the last update, or have a timer.
-    active: BTreeSet<ResourceId>,
-    /// Of those, the ones that were changed.
+    /// The guests that were changed since the last update.
     changed: BTreeSet<ResourceId>,
-    /// When each of the others has to be updated, and the same in the order of time.
-    deadlines: BTreeMap<ResourceId, Timestamp>,
-    queue: BTreeSet<(Timestamp, ResourceId)>,
+    /// The guests that were changed or updated since [`Self::take_touched`].
+    touched: BTreeSet<ResourceId>,
+    /// The guests that have a timer, with the time of their next update.
+    timers: Deadlines<ResourceId>,
     /// The settings of the products in the lab's plan, as of the last update.
     planned: Arc<lab_plan::products::Products>,
     hosts: Hosts,
@@ -63,15 +62,20 @@ impl Guests {
     /// Returns a guest for modification, and marks it for the next update.
     pub(super) fn change(&mut self, id: ResourceId) -> Option<&mut Guest> {
         let guest = self.all.get_mut(&id)?;
-        self.active.insert(id);
         self.changed.insert(id);
+        self.touched.insert(id);
         Some(guest)
+    }
+
+    pub(super) fn take_touched(&mut self) -> BTreeSet<ResourceId> {
+        std::mem::take(&mut self.touched)
     }
 
     /// Returns the active guests, which include all that migrate or wait for their volume.
     pub(super) fn active(&self) -> impl Iterator<Item = (ResourceId, &Guest)> {
-        let active = self.active.iter();
-        active.filter_map(|id| Some((*id, self.all.get(id)?)))
+        let timed = self.timers.keys().filter(|id| !self.changed.contains(id));
+        let active = timed.chain(self.changed.iter().copied());
+        active.filter_map(|id| Some((id, self.all.get(&id)?)))
     }
 
     /// Migrates a guest live if its host is quarantined. From any other host it is only taken away,
@@ -125,20 +129,17 @@ impl Product for Guests {
             Hosts::of(&inputs, self.hosts.volumes.keys().copied().collect())
         };
         let mut due = std::mem::take(&mut self.changed);
-        let reached = self.queue.iter().take_while(|(at, _)| *at <= turn.now);
-        due.extend(reached.map(|(_, id)| id));
+        due.extend(self.timers.due(turn.now));
         match is_replanned || hosts != self.hosts {
-            true => due.extend(machines.keys().chain(&self.active)),
+            true => due.extend(machines.keys().copied().chain(self.timers.keys())),
             false => due.extend(inputs.named),
         }
         self.hosts = hosts;
         self.drains = drains(&inputs);
         let mut of_others = turn.deadline.take();
         for id in due {
-            self.active.remove(&id);
-            if let Some(at) = self.deadlines.remove(&id) {
-                self.queue.remove(&(at, id));
-            }
+            self.timers.set(id, None);
+            self.touched.insert(id);
             let Some(machine) = machines.get(&id) else {
                 continue;
             };
@@ -146,14 +147,12 @@ impl Product for Guests {
             guest.update((id, machine), self.hosts.volume(machine.volume), turn);
             let deadline = turn.deadline.take();
             if guest.has_timer() {
-                self.active.insert(id);
-                self.deadlines.extend(deadline.map(|at| (id, at)));
-                self.queue.extend(deadline.map(|at| (at, id)));
+                self.timers.set(id, deadline.or(Some(Timestamp::NEVER)));
             } else {
                 of_others = of_others.into_iter().chain(deadline).min();
             }
         }
-        let first = self.queue.first().map(|(at, _)| *at);
+        let first = self.timers.first().filter(|at| *at != Timestamp::NEVER);
         turn.deadline = of_others.into_iter().chain(first).min();
     }
 

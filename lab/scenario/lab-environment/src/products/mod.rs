@@ -82,6 +82,8 @@ pub struct Effects {
     /// The nodes that reach each replicated disk; `None` unless those or
     /// [`ReplicatedDisk::standby`] have changed.
     pub sources: Option<BTreeMap<DiskId, NodeSet>>,
+    /// Whether a replicated disk has begun or ceased to hold writes.
+    pub changes_held_writes: bool,
 }
 
 /// The state of all products of a lab.
@@ -98,6 +100,8 @@ pub struct Products {
     /// Events that are not logged yet, such as those of frozen machines.
     held: Vec<(NodeId, ResourceId, ProductEvent)>,
     deadline: Option<Timestamp>,
+    /// The resources that have started, stopped or warmed up since [`Self::take_touched`].
+    touched: BTreeSet<ResourceId>,
     /// The backend's counter of changes to the lab, as of the last update; `None` if the products'
     /// own state has changed since.
     seen: Option<u64>,
@@ -134,6 +138,16 @@ impl Products {
     #[must_use]
     pub fn is_outdated(&self) -> bool {
         self.seen.is_none()
+    }
+
+    /// Returns the resources that may run or serve differently than at the last call, unless
+    /// faults or replicated disks are the reason.
+    pub fn take_touched(&mut self) -> BTreeSet<ResourceId> {
+        let mut touched = std::mem::take(&mut self.touched);
+        touched.extend(self.guests.take_touched());
+        touched.extend(self.sql.health.keys());
+        touched.extend(self.balancers.addresses());
+        touched
     }
 
     /// Returns the model of an availability group.
@@ -362,6 +376,7 @@ impl Products {
     fn update_warm_ups(&mut self, turn: &mut Turn<'_>) {
         self.times = turn.inputs.plan.times;
         for resource in self.warm_ups.update(turn) {
+            self.touched.insert(resource);
             if let Some(host) = self.guest(resource).and_then(Guest::host) {
                 turn.log(host, resource, ProductEvent::GuestReady);
             } else if let Some(host) = self.sql_host(resource) {
@@ -421,6 +436,7 @@ impl Products {
     /// Records that a resource has started or stopped on a node.
     pub(crate) fn set_running(&mut self, node: NodeId, resource: ResourceId, runs: bool) {
         self.seen = None;
+        self.touched.insert(resource);
         self.balancers.set_running(node, resource, runs);
         if let Some(health) = self.sql.health.get_mut(&resource) {
             health.remove(&node);

@@ -53,7 +53,7 @@ impl Product for Replication {
                 resource: inputs.plan.products.replicated_resources.get(id).copied(),
                 usable: running.iter().filter(has_path).collect(),
             };
-            let owner = cluster.owner();
+            let (owner, held_writes) = (cluster.owner(), disk.holds_writes());
             let claimants = disk.destination().intersection(cluster.usable);
             if let Some(claimant) = owner.filter(|it| claimants.contains(*it)) {
                 let link = cluster.link(disk.source(), NodeSet::one(claimant));
@@ -67,6 +67,7 @@ impl Product for Replication {
                 }
             }
             disk.update(cluster.situation(disk, owner), turn);
+            turn.effects.changes_held_writes |= disk.holds_writes() != held_writes;
             let logger = owner.or(disk.source().intersection(inputs.awake).first());
             let logger = logger.or(inputs.awake.first()).zip(cluster.resource);
             for event in std::mem::take(&mut disk.events) {

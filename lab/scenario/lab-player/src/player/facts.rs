@@ -3,10 +3,10 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use base::{GroupId, Timestamp};
+use base::Timestamp;
 use lab_file::model::Claim;
 use lab_session::ClusterUnderTest;
-use lab_session::claims::{self, Found, Mismatch, Truth};
+use lab_session::claims::{self, Checked, Found, Mismatch, Truth};
 use lab_session::settling::Rest;
 
 use super::client_limit::CLIENT_POLL;
@@ -37,14 +37,14 @@ impl Facts<'_> {
     }
 
     /// Checks a claim; an error describes what was found instead.
-    pub(super) fn check(&mut self, claim: &Claim, blocker: &mut GroupId) -> Truth {
+    pub(super) fn check(&mut self, claim: &Claim, checked: &mut Checked) -> Truth {
         let Claim::Workload {
             name,
             pause_min,
             pause_max,
         } = claim
         else {
-            return claims::evaluate(claim, self.target, blocker)
+            return claims::evaluate(claim, self.target, checked)
                 .and_then(|()| polled::check_clients(claim, self));
         };
         let found = match self.clients.iter().find(|it| it.name() == name) {

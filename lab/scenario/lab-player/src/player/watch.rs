@@ -6,10 +6,10 @@ mod states;
 
 use std::time::Duration;
 
-use base::{GroupId, Timestamp};
+use base::Timestamp;
 use lab_file::model::{Claim, ClusterState, Expectation, Mode, Timing};
 use lab_session::ClusterUnderTest;
-use lab_session::claims::{self, Found, Mismatch, Truth};
+use lab_session::claims::{self, Checked, Found, Mismatch, Truth};
 use lab_session::settling::Rest;
 
 use super::caveat::Caveat;
@@ -41,9 +41,7 @@ pub(super) struct Watch {
     pub(super) caveat: Option<Caveat>,
     /// The command of an `exec`.
     probe: Option<Probe>,
-    /// For a claim about many groups: the group that failed the last check, at which the next check
-    /// begins.
-    blocker: GroupId,
+    checked: Checked,
     /// The latest reason for waiting that was logged.
     logged: String,
 }
@@ -83,7 +81,7 @@ impl Watch {
             lost_at: None,
             caveat: None,
             probe,
-            blocker: GroupId(0),
+            checked: Checked::default(),
             logged: String::new(),
         }
     }
@@ -142,7 +140,7 @@ impl Watch {
     /// Checks the claim without deciding anything. No command is run, so an `exec` claim fails.
     /// During a regroup, a claim about state that the members must agree on is not failed.
     pub(super) fn check_in_passing(&mut self, facts: &mut Facts<'_>) -> Truth {
-        let found = facts.check(&self.expectation.claim, &mut self.blocker);
+        let found = facts.check(&self.expectation.claim, &mut self.checked);
         found.or_else(|why| {
             match self.expectation.timing.mode != Mode::Once
                 && claims::awaits_regroup(self.claim(), facts.target)
@@ -228,7 +226,7 @@ impl Watch {
         if self.holds() || now >= self.first_by() {
             // A failure may be final now, so check the groups from the start: the message should
             // name the first group that fails.
-            self.blocker = GroupId(0);
+            self.checked.begin_at_first();
         }
         let found = match &mut self.probe {
             Some(probe) => {
@@ -237,7 +235,7 @@ impl Watch {
                     .and_then(|()| self.check_in_time(facts.target))
                     .map_err(Mismatch::False)
             }
-            None => facts.check(&self.expectation.claim, &mut self.blocker),
+            None => facts.check(&self.expectation.claim, &mut self.checked),
         };
         let is_limited = matches!(
             self.claim(),

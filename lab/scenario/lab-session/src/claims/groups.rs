@@ -1,23 +1,60 @@
 //! Evaluates claims about groups, resources and the witness.
 
+use std::collections::BTreeSet;
+
 use base::{
     GroupId, GroupState, NodeId, NodeSet, NodeStanding, NodeState, ResourceId, ResourceState,
 };
+use lab_backend::backend::TouchCursor;
 use lab_backend::observation::GroupSeen;
-use lab_file::model::{GroupClaim, NodeChange, ResourceClaim, WitnessState};
+use lab_file::model::{GroupClaim, NodeChange, ResourceClaim, Selector, WitnessState};
 
 use super::{Evaluator, Mismatch, Observed, Truth, contains, refuted, unselected, within};
-use crate::session::{groups_from, groups_of};
+use crate::session::{groups_of, picks_group};
+
+/// What the earlier checks of one claim about groups have found, so that the next check looks only
+/// at the groups that did not fit or may have changed.
+#[derive(Debug, Default)]
+pub struct Checked {
+    /// The group at which the next check begins: the one that failed the last.
+    blocker: Option<GroupId>,
+    /// The groups of the claim that are not known to fit; `None` for all.
+    open: Option<BTreeSet<GroupId>>,
+    cursor: TouchCursor,
+}
+
+impl Checked {
+    /// Makes the next check name the first group that does not fit.
+    pub fn begin_at_first(&mut self) {
+        self.blocker = None;
+    }
+}
 
 impl Evaluator<'_> {
-    pub(super) fn groups(&mut self, claim: &GroupClaim, blocker: &mut GroupId) -> Truth {
-        let first = groups_from(self.view.plan(), &claim.groups, *blocker).next();
-        first.map_or(Ok(()), |it| self.group(it, claim))?;
-        let groups = groups_of(self.view.plan(), &claim.groups).map_err(unselected)?;
-        let (before, after) = groups.split_at(groups.partition_point(|it| it < blocker));
-        for group in after.iter().chain(before).skip(1) {
-            self.group(*group, claim)
-                .inspect_err(|_| *blocker = *group)?;
+    pub(super) fn groups(&mut self, claim: &GroupClaim, checked: &mut Checked) -> Truth {
+        let (plan, start) = (self.view.plan(), checked.blocker.unwrap_or(GroupId(0)));
+        let is_local = !matches!(&claim.node, Some(NodeChange::Is(nodes)) if !is_fixed(nodes));
+        let touched = self.view.touched_since(&mut checked.cursor);
+        let open = match checked.open.take().zip(touched.filter(|_| is_local)) {
+            Some((mut open, touched)) => {
+                let picked = |it: &&GroupId| picks_group(plan, &claim.groups, **it);
+                open.extend(touched.iter().filter(picked));
+                open
+            }
+            None => {
+                // While the same group does not fit, the others need not even be listed.
+                let blocker = checked.blocker;
+                let blocker = blocker.filter(|it| picks_group(plan, &claim.groups, *it));
+                blocker.map_or(Ok(()), |it| self.group(it, claim))?;
+                let all = groups_of(self.view.plan(), &claim.groups).map_err(unselected)?;
+                BTreeSet::from_iter(all)
+            }
+        };
+        let open = checked.open.insert(open);
+        while let Some(&group) = open.range(start..).next().or(open.first()) {
+            self.group(group, claim)
+                .inspect_err(|_| checked.blocker = Some(group))?;
+            open.remove(&group);
         }
         Ok(())
     }
@@ -204,5 +241,15 @@ impl Evaluator<'_> {
             return String::new();
         }
         format!(" on {}", self.names(nodes))
+    }
+}
+
+/// Returns whether a selector picks the same nodes whatever the state of the cluster is.
+fn is_fixed(nodes: &Selector) -> bool {
+    match nodes {
+        Selector::Name(_) | Selector::Glob(_) | Selector::Site(_) => true,
+        Selector::List(parts) => parts.iter().all(is_fixed),
+        Selector::Not(others) => is_fixed(others),
+        _ => false,
     }
 }

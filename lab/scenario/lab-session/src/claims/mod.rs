@@ -6,11 +6,12 @@ mod groups;
 mod nodes;
 mod view;
 
-use base::{GroupId, GroupState, NodeSet};
+use base::{GroupState, NodeSet};
 use lab_file::model::{Bounds, Claim, Selector};
 
 use crate::session::Unfit;
 pub use emulated::Emulated;
+pub use groups::Checked;
 pub use view::{ClusterView, Membership, NodeView, Observed};
 
 /// The reason why a claim is not known to be true.
@@ -30,14 +31,12 @@ pub type Truth = Result<(), Mismatch>;
 /// The result of a check that is never unknown; an error says what was found instead.
 pub type Found = Result<(), String>;
 
-/// Evaluates a claim. For a claim about several groups, the check starts at the group `blocker` and
-/// stores the first failing group there. That way repeated checks end at once while thousands of
-/// groups come online one by one.
-pub fn evaluate(claim: &Claim, view: &mut dyn ClusterView, blocker: &mut GroupId) -> Truth {
+/// Evaluates a claim; `checked` is what earlier calls have found out about the same claim.
+pub fn evaluate(claim: &Claim, view: &mut dyn ClusterView, checked: &mut Checked) -> Truth {
     let mut evaluate = Evaluator { view };
     match claim {
         Claim::Cluster { is, at } => evaluate.cluster(*is, at.as_ref()),
-        Claim::Group(claim) => evaluate.groups(claim, blocker),
+        Claim::Group(claim) => evaluate.groups(claim, checked),
         Claim::Resource {
             group,
             resource,

@@ -3,6 +3,7 @@
 use base::{
     Generation, GroupId, NodeId, NodeSet, NodeStanding, NodeState, ResourceId, ResourceState,
 };
+use lab_backend::backend::TouchCursor;
 use lab_backend::observation::GroupSeen;
 use lab_file::model::{Claim, Selector};
 use lab_plan::Plan;
@@ -85,6 +86,11 @@ pub trait ClusterView {
         unknown("the subject of this expectation")
     }
 
+    /// Returns the groups that may have changed since the last call with this cursor; `None` if
+    /// any may have.
+    fn touched_since(&self, _cursor: &mut TouchCursor) -> Option<&[GroupId]> {
+        None
+    }
     /// Returns why a group that is online on `owner` serves no client, if that is known.
     fn group_outage(&self, _group: GroupId, _owner: NodeId) -> Option<String> {
         None

@@ -305,32 +305,19 @@ pub fn groups_of(plan: &Plan, selector: &Selector) -> Result<Vec<GroupId>, Unfit
             .iter()
             .try_for_each(|it| groups_of(plan, it).map(drop))?;
     }
-    let picked: Vec<GroupId> = groups_from(plan, selector, GroupId(0)).collect();
+    let all = plan.model.groups.keys().copied();
+    let picked = Vec::from_iter(all.filter(|it| picks_group(plan, selector, *it)));
     if picked.is_empty() {
         return Err(Unfit::PicksNothing(selector.to_string()));
     }
     Ok(picked)
 }
 
-/// Iterates over the groups that a selector picks: from `first` on, and then those before it.
-pub fn groups_from(
-    plan: &Plan,
-    selector: &Selector,
-    first: GroupId,
-) -> impl Iterator<Item = GroupId> {
-    let picks = move |id: &GroupId| {
-        plan.names
-            .groups
-            .get(usize::from(id.0))
-            .is_some_and(|name| {
-                let by_name = selector.names(name);
-                let undeclared = id.0 == 0 || name == AVAILABLE_STORAGE;
-                by_name || (!undeclared && selector.picks(name, None, None) == Some(true))
-            })
-    };
-    let groups = &plan.model.groups;
-    let all = groups
-        .iter_from(&first)
-        .chain(groups.iter().take_while(move |it| *it.0 < first));
-    all.map(|(id, _)| *id).filter(picks)
+/// Returns whether a selector picks a group that exists.
+pub(crate) fn picks_group(plan: &Plan, selector: &Selector, id: GroupId) -> bool {
+    let name = plan.names.groups.get(usize::from(id.0));
+    name.is_some_and(|name| {
+        let undeclared = id.0 == 0 || name == AVAILABLE_STORAGE;
+        selector.names(name) || (!undeclared && selector.picks(name, None, None) == Some(true))
+    }) && plan.model.groups.contains_key(&id)
 }

@@ -238,7 +238,7 @@ fn an_owner_that_finds_another_holder_has_lost_the_disk() {
     bench.sleep();
     bench.answer(reservation(9, Some(FOREIGN)));
     assert_eq!(bench.reports(), [Report::Lost]);
-    assert_eq!(bench.driver.held().count(), 0);
+    assert_eq!(bench.driver.held().len(), 0);
 }
 
 #[test]

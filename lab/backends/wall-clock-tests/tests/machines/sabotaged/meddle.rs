@@ -116,8 +116,8 @@ struct KeepsDisks(std::collections::BTreeSet<base::DiskId>);
 
 impl Between for KeepsDisks {
     fn snapshot(&mut self, mut snapshot: NodeSnapshot) -> NodeSnapshot {
-        self.0.extend(&snapshot.disks);
-        snapshot.disks = self.0.iter().copied().collect();
+        self.0.extend(snapshot.disks.keys());
+        snapshot.disks = self.0.iter().map(|disk| (*disk, ())).collect();
         snapshot
     }
 }

@@ -1,7 +1,7 @@
 //! The ground truth of an emulated cluster as a [`ClusterView`].
 
 use base::{GroupId, NodeId, NodeSet, NodeState, ResourceId, ResourceState};
-use lab_backend::backend::Backend;
+use lab_backend::backend::{Backend, TouchCursor};
 use lab_backend::observation::{GroupSeen, authority};
 use lab_backend::serving;
 use lab_backend::words::status_messages;
@@ -125,6 +125,10 @@ impl ClusterView for Emulated<'_> {
 
     fn inspect(&mut self, claim: &Claim) -> Truth {
         Inspector { session: self.0 }.evaluate(claim)
+    }
+
+    fn touched_since(&self, cursor: &mut TouchCursor) -> Option<&[GroupId]> {
+        self.0.world().touched_since(cursor)
     }
 
     fn group_outage(&self, group: GroupId, owner: NodeId) -> Option<String> {
