@@ -183,6 +183,13 @@ fn next_difference<'a, K: Ord, V: PartialEq>(
     new: &mut Iter<'a, K, V>,
 ) -> Option<Difference<'a, K, V>> {
     loop {
+        if old.entries.is_empty() && new.entries.is_empty() {
+            // Comparing the pointers in the lists spares a cache miss for each shared chunk.
+            let (before, after) = (old.chunks.as_slice(), new.chunks.as_slice());
+            let pairs = before.iter().zip(after);
+            let shared = pairs.take_while(|(a, b)| Arc::ptr_eq(a, b)).count();
+            (old.chunks, new.chunks) = (before[shared..].iter(), after[shared..].iter());
+        }
         let (before, after) = (old.rest(), new.rest());
         let equal = if std::ptr::eq(before, after) {
             before.len()

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use base::{
-    HaltReason, Incarnation, Manager, NetworkId, NodeId, NodeStanding, NodeState, Notice,
+    HaltReason, Incarnation, Manager, NetworkId, NodeId, NodeSet, NodeStanding, NodeState, Notice,
     Now, Outbox, QuorumState, Rng, Timestamp,
 };
 use bottom::clusdisk::Clusdisk;
@@ -14,7 +14,7 @@ use bottom::partmgr::Partmgr;
 use bottom::security::Security;
 use bottom::share::Share;
 use bottom::txlog::Txlog;
-use middle::database::Database;
+use middle::database::{Database, Hive};
 use middle::gum::Gum;
 use middle::host::Host;
 use middle::membership::Membership;
@@ -57,6 +57,9 @@ pub struct Node {
     pub(crate) bottom: bottom::Facts,
     pub(crate) middle: middle::Facts,
     pub(crate) top: top::Facts,
+    /// What each snapshot would otherwise derive from `middle` again.
+    pub(crate) attached: Vec<(NetworkId, NodeSet)>,
+    pub(crate) prepared_hive: Option<Arc<Hive>>,
     pub(crate) netft: Slot<Netft>,
     pub(crate) security: Slot<Security>,
     pub(crate) host: Slot<Host>,
@@ -100,6 +103,8 @@ impl Node {
                 ..middle::Facts::new(me, incarnation, config.generation)
             },
             top: top::Facts::default(),
+            attached: Vec::new(),
+            prepared_hive: None,
             netft: Slot::new(Netft::default()),
             security: Slot::new(Security::new(entropy)),
             host: Slot::new(Host::default()),
@@ -252,7 +257,7 @@ impl Node {
     #[must_use]
     pub fn snapshot(&self) -> NodeSnapshot {
         let facts = &self.middle;
-        let topology = middle::topology::states(facts);
+        let topology = middle::topology::states_with(facts, &self.attached);
         NodeSnapshot {
             node: facts.me,
             incarnation: facts.incarnation,
@@ -267,10 +272,10 @@ impl Node {
             tag: facts.tag,
             applied: facts.applied,
             hive: Arc::clone(&facts.hive),
-            prepared_hive: facts.prepared_hive().map(Arc::new),
+            prepared_hive: self.prepared_hive.clone(),
             groups: facts.objects.groups.clone(),
             running: self.top.running.clone(),
-            events: Arc::clone(&self.top.events),
+            events: self.top.events.clone(),
             disks: self.clusdisk.manager.held().clone(),
             networks: topology.networks,
             interfaces: topology.interfaces,

@@ -12,7 +12,7 @@ use bottom::csvfs::VolumeFact;
 use middle::database::Hive;
 use middle::object::GroupRow;
 use middle::quorum::Tally;
-use top::eventlog::EventRecord;
+use top::eventlog::Events;
 
 /// The state of one node at one instant.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -53,7 +53,7 @@ pub struct NodeSnapshot {
     /// The states of the resources that this node runs.
     pub running: SharedMap<ResourceId, ResourceState>,
     /// The event log, oldest first, including events replicated from other members.
-    pub events: Arc<Vec<Arc<EventRecord>>>,
+    pub events: Events,
     /// The disks whose reservation this node believes it holds.
     pub disks: SharedMap<DiskId, ()>,
     /// Whether this node believes it holds the witness disk's reservation or the witness share's

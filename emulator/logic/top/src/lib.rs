@@ -14,8 +14,6 @@ pub mod restype;
 #[cfg(test)]
 mod testing;
 
-use std::sync::Arc;
-
 use base::{NodeId, Now, ResourceId, ResourceState, Rng};
 
 /// The context that a manager of this tier gets for one call.
@@ -39,5 +37,5 @@ pub struct Facts {
     /// State of every resource of the groups that this node owns.
     pub running: base::SharedMap<ResourceId, ResourceState>,
     /// The event log of this node, other members' events included; oldest first.
-    pub events: Arc<Vec<Arc<eventlog::EventRecord>>>,
+    pub events: eventlog::Events,
 }

@@ -17,7 +17,7 @@ pub fn text(hive: &Hive) -> String {
         // Writing to a `String` cannot fail.
         let _written = writeln!(text, "\n[{ROOT}{separator}{key}]");
         for (name, value) in values.iter() {
-            let name = match name.as_str() {
+            let name = match name {
                 "" => "@".to_owned(),
                 name => quoted(name),
             };

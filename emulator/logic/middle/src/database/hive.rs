@@ -1,10 +1,11 @@
 //! The hive, which is the content of the cluster database: registry keys with named values, as
 //! under HKLM\Cluster (reference section 7).
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use base::SharedMap;
+
+use super::Values;
 
 /// A value, by registry type.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -20,9 +21,6 @@ pub enum Value {
     /// REG_BINARY.
     Binary(Vec<u8>),
 }
-
-/// The values of a key by their names.
-type Values = Arc<BTreeMap<String, Value>>;
 
 /// One change of the hive, as a global update carries it to all nodes. "Object" below means a
 /// group, resource, node or network, each of which has its own key.
@@ -119,6 +117,11 @@ impl Hive {
 
     /// Iterates over the names of the direct subkeys of `key`, in order.
     pub fn subkeys<'a>(&'a self, key: &'a str) -> impl Iterator<Item = &'a str> + 'a {
+        self.children(key).map(|(name, _)| name)
+    }
+
+    /// Iterates over the direct subkeys of `key` with their values, in order.
+    pub fn children<'a>(&'a self, key: &'a str) -> impl Iterator<Item = (&'a str, &'a Values)> {
         let prefix = if key.is_empty() {
             String::new()
         } else {
@@ -126,20 +129,13 @@ impl Hive {
         };
         self.keys
             .iter_from(prefix.as_str())
-            .map_while(move |(path, _)| {
-                path.strip_prefix(prefix.as_str())
-                    .map(|rest| &path[path.len() - rest.len()..])
-            })
-            .filter(|rest| !rest.is_empty() && !rest.contains('\\'))
+            .map_while(move |(path, values)| Some((path.strip_prefix(prefix.as_str())?, values)))
+            .filter(|(rest, _)| !rest.is_empty() && !rest.contains('\\'))
     }
 
     /// Iterates over the named values of `key`, in order.
     pub fn values<'a>(&'a self, key: &str) -> impl Iterator<Item = (&'a str, &'a Value)> + 'a {
-        self.keys
-            .get(key)
-            .into_iter()
-            .flat_map(|values| values.iter())
-            .map(|(name, value)| (name.as_str(), value))
+        self.keys.get(key).into_iter().flat_map(Values::iter)
     }
 
     /// Returns a hive with only these keys and their subkeys. Reading many values of one object is
@@ -148,7 +144,7 @@ impl Hive {
     pub fn extract(&self, keys: &[&str]) -> Self {
         let entries = keys.iter().flat_map(|key| self.subtree(key));
         let keys = entries
-            .map(|(path, values)| (Arc::clone(path), Arc::clone(values)))
+            .map(|(path, values)| (Arc::clone(path), values.clone()))
             .collect();
         Self { keys }
     }
@@ -164,23 +160,25 @@ impl Hive {
 
     /// Sets a value, making its key where it is missing.
     pub fn set(&mut self, key: &str, name: &str, value: Value) {
-        self.create(key);
         if let Some(values) = self.keys.get_mut(key) {
-            Arc::make_mut(values).insert(name.to_owned(), value);
+            return values.set(name, Some(value));
         }
+        let mut values = Values::default();
+        values.set(name, Some(value));
+        self.keys.insert(key.into(), values);
     }
 
     /// Removes a value, but keeps its key.
     pub fn unset(&mut self, key: &str, name: &str) {
         if let Some(values) = self.keys.get_mut(key) {
-            Arc::make_mut(values).remove(name);
+            values.set(name, None);
         }
     }
 
     /// Creates an empty key if it is missing.
     pub fn create(&mut self, key: &str) {
         if !self.keys.contains_key(key) {
-            self.keys.insert(key.into(), Arc::default());
+            self.keys.insert(key.into(), Values::default());
         }
     }
 
@@ -189,9 +187,16 @@ impl Hive {
         match change {
             HiveChange::Create { key } if self.is_deleted(key) && object_of(key) != Some(key) => {}
             HiveChange::Create { key } => self.create(key),
-            HiveChange::Set { key, .. } if self.is_deleted(key) => {}
             HiveChange::Set { key, name, value } => {
-                if let Some(value) = self.without_evicted(key, name, value) {
+                let Some(value) = self.without_evicted(key, name, value) else {
+                    return;
+                };
+                if object_of(key) == Some(key) {
+                    // One lookup also tells whether the object exists.
+                    if let Some(values) = self.keys.get_mut(key.as_str()) {
+                        values.set(name, Some(value));
+                    }
+                } else if !self.is_deleted(key) {
                     self.set(key, name, value);
                 }
             }
@@ -261,11 +266,11 @@ impl Hive {
         let gone = self.keys.iter().flat_map(move |(key, values)| {
             let kept = other.keys.get(key);
             let lost = values
-                .keys()
-                .filter(move |name| kept.is_some_and(|kept| !kept.contains_key(*name)));
-            let lost = lost.map(|name| HiveChange::Unset {
+                .iter()
+                .filter(move |(name, _)| kept.is_some_and(|kept| kept.get(name).is_none()));
+            let lost = lost.map(|(name, _)| HiveChange::Unset {
                 key: key.to_string(),
-                name: name.clone(),
+                name: name.to_owned(),
             });
             let key = key.to_string();
             let deleted = kept.is_none().then_some(HiveChange::DeleteKey { key });
@@ -274,11 +279,11 @@ impl Hive {
         let set = other.keys.iter().flat_map(move |(key, values)| {
             let known = self.keys.get(key);
             let new = values.iter().filter(move |(name, value)| {
-                known.and_then(|known| known.get(*name)) != Some(*value)
+                known.and_then(|known| known.get(name)) != Some(*value)
             });
             let new = new.map(|(name, value)| HiveChange::Set {
                 key: key.to_string(),
-                name: name.clone(),
+                name: name.to_owned(),
                 value: value.clone(),
             });
             let key = key.to_string();

@@ -21,6 +21,7 @@ mod replica;
 #[cfg(test)]
 mod tests;
 mod update;
+mod values;
 mod witness;
 
 use std::collections::VecDeque;
@@ -34,6 +35,7 @@ use wire::Codec;
 pub use hive::{Hive, HiveChange, Value};
 pub use replica::{Checkpoint, is_behind, promise};
 
+pub use values::Values;
 pub use messages::{Change, Input, Output, Snapshot, Update};
 pub use witness::{witness_garbage, witness_tag};
 

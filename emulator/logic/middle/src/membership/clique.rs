@@ -26,14 +26,16 @@ pub(super) fn eligible(gossip: &BTreeMap<NodeId, Gossip>) -> BTreeMap<NodeId, Go
 pub(super) fn component(me: NodeId, gossip: &BTreeMap<NodeId, Gossip>) -> NodeSet {
     let mut found = NodeSet::one(me);
     loop {
-        let next = gossip
-            .iter()
-            .filter(|(node, _)| found.contains(**node))
-            .fold(found, |all, (_, row)| all.union(row.reachable));
-        if next == found {
+        let mut skipped = NodeSet::EMPTY;
+        for (node, row) in gossip {
+            match found.contains(*node) {
+                true => found = found.union(row.reachable),
+                false => skipped.insert(*node),
+            }
+        }
+        if skipped.intersection(found).is_empty() {
             return found;
         }
-        found = next;
     }
 }
 

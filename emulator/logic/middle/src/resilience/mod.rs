@@ -27,7 +27,7 @@ use base::{
 
 pub use messages::{Input, Output};
 
-use crate::database::{Change, Hive};
+use crate::database::{Change, Value};
 use crate::object::StateChange;
 use crate::quarantine::{reaches_threshold, room};
 use crate::{Context, Facts};
@@ -299,11 +299,13 @@ fn runs_machines(facts: &Facts, node: NodeId) -> bool {
 
 /// Iterates over a node's groups, once for each virtual machine in them.
 fn groups_of_machines(facts: &Facts, node: NodeId) -> impl Iterator<Item = GroupId> {
-    let hive = &facts.hive;
-    let machines = hive.subkeys("Resources").filter_map(|id| {
-        let key = format!("Resources\\{id}");
-        let group = hive.dword(&key, "Group").filter(|_| is_machine(hive, &key));
-        group.and_then(|it| u16::try_from(it).ok()).map(GroupId)
+    let machines = facts.hive.children("Resources").filter_map(|(_, values)| {
+        let (Value::Text(kind), Value::Dword(group)) = (values.get("Type")?, values.get("Group")?)
+        else {
+            return None;
+        };
+        ResourceKind::from_label(kind).filter(|it| it.is_machine())?;
+        u16::try_from(*group).ok().map(GroupId)
     });
     machines.filter(move |group| {
         let row = facts.objects.groups.get(group);
@@ -336,9 +338,4 @@ pub fn longest_period(facts: &Facts, node: NodeId) -> Duration {
     }
     let periods = groups_of_machines(facts, node).map(|group| period_of(facts, group));
     periods.max().unwrap_or(default)
-}
-
-fn is_machine(hive: &Hive, key: &str) -> bool {
-    let kind = hive.text(key, "Type").and_then(ResourceKind::from_label);
-    kind.is_some_and(ResourceKind::is_machine)
 }

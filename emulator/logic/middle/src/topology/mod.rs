@@ -28,7 +28,7 @@ use state::Segment;
 
 use crate::database::Change;
 use crate::object::{InterfaceRow, StateChange};
-use crate::settings::NetworkRole;
+use crate::settings::{NetworkRole, Settings};
 use crate::{Context, Facts};
 
 /// The delay that batches route failures into one report. Unsourced: a setting of this emulator,
@@ -61,14 +61,24 @@ pub struct States {
 /// (TM-3).
 #[must_use]
 pub fn states(facts: &Facts) -> States {
+    states_with(facts, &attached(&facts.settings))
+}
+
+/// Returns the nodes on each network that the cluster uses.
+#[must_use]
+pub fn attached(settings: &Settings) -> Vec<(NetworkId, NodeSet)> {
+    let networks = settings.networks.iter();
+    let used = networks.filter(|(_, known)| known.role != NetworkRole::None);
+    used.map(|(id, _)| (*id, settings.attached(*id))).collect()
+}
+
+/// Works like [`states`], given the result of [`attached`] for the node's settings.
+#[must_use]
+pub fn states_with(facts: &Facts, attached: &[(NetworkId, NodeSet)]) -> States {
     let mut states = States::default();
     let view = facts.view.as_ref();
     let members = view.map_or(NodeSet::EMPTY, |view| view.members);
-    for (network, known) in &facts.settings.networks {
-        if known.role == NetworkRole::None {
-            continue;
-        }
-        let attached = facts.settings.attached(*network);
+    for (network, attached) in attached {
         let segment = Segment {
             network: *network,
             members: attached.intersection(members),
@@ -78,10 +88,10 @@ pub fn states(facts: &Facts) -> States {
         // Usually no node has reported a problem.
         let mut reports = facts.objects.interfaces.keys();
         let quiet = !reports.any(|(node, on)| on == network && segment.members.contains(*node));
-        for node in attached.iter() {
+        let up = if quiet { members } else { NodeSet::EMPTY };
+        for node in attached.difference(up).iter() {
             let state = match members.contains(node) {
                 false => InterfaceState::Unavailable,
-                true if quiet => InterfaceState::Up,
                 true => segment.interface(node),
             };
             if state != InterfaceState::Up {

@@ -368,9 +368,11 @@ impl Node {
         let changed = !Arc::ptr_eq(&hive, before) && !hive.has_settings_of(before);
         let facts = &mut self.middle;
         (facts.hive, facts.tag, facts.applied, facts.prepared) = (hive, tag, applied, prepared);
+        self.prepared_hive = facts.prepared_hive().map(Arc::new);
         if changed {
             let settings = Settings::read(&self.middle.hive);
             if settings != *self.middle.settings {
+                self.attached = middle::topology::attached(&settings);
                 self.middle.settings = Arc::new(settings);
                 self.middle.introduced.clear();
                 self.configure();

@@ -4,6 +4,8 @@ use std::sync::Arc;
 
 use base::{Incarnation, NodeId, NodeSet, Notice, WallTime};
 
+use super::Events;
+
 /// The severity level of an event (reference section 9).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Level {
@@ -53,7 +55,7 @@ pub struct EventRecord {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Message {
     /// To all members: an event of the sender, for their logs.
-    Offer { record: EventRecord },
+    Offer { record: Arc<EventRecord> },
 }
 
 /// An input of the manager.
@@ -71,7 +73,7 @@ pub enum Output {
     /// To messaging.
     Send { to: NodeSet, message: Message },
     /// Publishes the events in the node's shared state.
-    Publish { events: Arc<Vec<Arc<EventRecord>>> },
+    Publish { events: Events },
 }
 
 wire::codec!(enum Level {

@@ -6,6 +6,7 @@
 //! `EnableEventLogReplication` controls it; it is on by default. Not done here: writing log files
 //! (the I/O layer does), and notices without an event ID.
 
+mod events;
 mod level;
 mod line;
 mod messages;
@@ -19,6 +20,7 @@ use std::sync::Arc;
 
 use base::{Manager, Notice, Outbox, StartMode, Timestamp};
 
+pub use events::Events;
 pub use level::level;
 pub use line::ClusterLogRow;
 pub use messages::{EventRecord, Input, Level, Message, Output};
@@ -33,8 +35,7 @@ pub const EVENTS_MAX: usize = 512;
 /// The event-log replication manager of one node.
 #[derive(Clone, Debug, Default)]
 pub struct EventLog {
-    /// Each new event copies the list, which snapshots share, but not the texts of its events.
-    events: Arc<Vec<Arc<EventRecord>>>,
+    events: Events,
     numbers: u64,
 }
 
@@ -44,7 +45,7 @@ impl EventLog {
             return;
         };
         self.numbers += 1;
-        let record = EventRecord {
+        let record = Arc::new(EventRecord {
             node: cx.me,
             incarnation: cx.middle.incarnation,
             number: self.numbers,
@@ -52,12 +53,12 @@ impl EventLog {
             id,
             level: level(id),
             text: notice_text(notice, &names::FromDatabase(cx.middle)),
-        };
+        });
         let members = cx.middle.view.as_ref().map(|view| view.members);
         let others = members.unwrap_or_default().without(cx.me);
         if cx.middle.ready && !others.is_empty() && is_replicated(cx) {
             let message = Message::Offer {
-                record: record.clone(),
+                record: Arc::clone(&record),
             };
             out.push(Output::Send {
                 to: others,
@@ -67,15 +68,10 @@ impl EventLog {
         self.keep(record, out);
     }
 
-    fn keep(&mut self, record: EventRecord, out: &mut Outbox<Output>) {
-        let events = Arc::make_mut(&mut self.events);
-        if events.len() >= EVENTS_MAX {
-            events.drain(..EVENTS_MAX / 4);
-        }
-        events.push(Arc::new(record));
-        out.push(Output::Publish {
-            events: Arc::clone(&self.events),
-        });
+    fn keep(&mut self, record: Arc<EventRecord>, out: &mut Outbox<Output>) {
+        self.events.push(record);
+        let events = self.events.clone();
+        out.push(Output::Publish { events });
     }
 }
 
@@ -112,6 +108,6 @@ impl Manager for EventLog {
     fn expire(&mut self, _cx: &mut Context<'_>, _out: &mut Outbox<Output>) {}
 
     fn check(&self, _cx: &Context<'_>) {
-        assert!(self.events.len() <= EVENTS_MAX, "the log is bounded");
+        assert!(self.events.iter().count() <= EVENTS_MAX, "the log is bounded");
     }
 }

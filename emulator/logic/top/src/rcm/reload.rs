@@ -24,6 +24,7 @@ impl Supervisor {
         turn: &mut Turn<'_, '_>,
         disk_uses: &BTreeMap<ResourceId, [bool; 2]>,
     ) {
+        self.groups.read_providers(turn.model);
         self.groups.volumes.read(turn.model);
         self.groups.volumes.send_cluster_disks(turn);
         let groups: Vec<GroupId> = self.groups.records.keys().copied().collect();

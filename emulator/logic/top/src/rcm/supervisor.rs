@@ -1,8 +1,8 @@
 //! Coordinates the groups of this node with their resources.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use base::{Defaults, ResourceId};
+use base::{Defaults, GroupId, ResourceId};
 
 use super::groups::Groups;
 use super::groups::servers::Server;
@@ -17,6 +17,8 @@ pub(crate) struct Supervisor {
     /// The virtual servers (network names with their groups) that are online in the cluster, by
     /// their Network Name resource.
     pub servers: BTreeMap<ResourceId, Server>,
+    /// The groups that have a network name.
+    pub named_groups: BTreeSet<GroupId>,
 }
 
 impl Supervisor {
@@ -25,6 +27,7 @@ impl Supervisor {
             groups: Groups::new(defaults),
             resources: Resources::default(),
             servers: BTreeMap::new(),
+            named_groups: BTreeSet::new(),
         }
     }
 }

@@ -37,6 +37,7 @@ mod votes;
 mod witness_rule;
 
 mod causes;
+mod copies;
 mod deadlines;
 mod exclusive;
 mod grace;

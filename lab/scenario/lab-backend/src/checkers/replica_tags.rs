@@ -7,9 +7,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use base::{NodeId, NodeSet, Notice, PaxosTag};
-use middle::database::Hive;
+use base::{NodeId, NodeSet, Notice, PaxosTag, SharedMap};
+use middle::database::Values;
 
+use super::copies::NodeCopy;
 use super::{Change, Checker, Scene, is_active};
 
 /// The number of recent tags whose content is stored for comparison.
@@ -18,8 +19,8 @@ const REMEMBERED_MAX: usize = 64;
 /// Checks the invariant `replica-tags`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ReplicaTags {
-    contents: BTreeMap<PaxosTag, Arc<Hive>>,
-    last: BTreeMap<NodeId, (PaxosTag, Arc<Hive>)>,
+    contents: BTreeMap<PaxosTag, SharedMap<Arc<str>, Values>>,
+    last: BTreeMap<NodeId, (PaxosTag, NodeCopy<Arc<str>, Values>)>,
     /// Nodes that have joined a running cluster and have reported no active snapshot since.
     joined: NodeSet,
 }
@@ -48,11 +49,11 @@ impl Checker for ReplicaTags {
             return Ok(());
         }
         let (node, tag) = (snapshot.node, snapshot.tag);
-        let last = self.last.insert(node, (tag, Arc::clone(&snapshot.hive)));
-        let (before, checked) = last.unwrap_or_default();
+        let (last_tag, copy) = self.last.entry(node).or_default();
+        let (before, content) = (std::mem::replace(last_tag, tag), snapshot.hive.keys());
         let changes_side = self.joined.contains(node) && tag.authority() != before.authority();
         self.joined.remove(node);
-        if tag == before && Arc::ptr_eq(&checked, &snapshot.hive) {
+        if tag == before && copy.is_at(content) {
             return Ok(());
         }
         if tag < before && !changes_side {
@@ -62,8 +63,8 @@ impl Checker for ReplicaTags {
         let known = self
             .contents
             .entry(tag)
-            .or_insert_with(|| snapshot.hive.clone());
-        if !Arc::ptr_eq(known, &snapshot.hive) && *known != snapshot.hive {
+            .or_insert_with(|| copy.reference_for(content));
+        if !copy.advance(content, known) {
             let node = scene.node(node);
             return Err(format!(
                 "the replica of {node} differs from another one with the tag {tag}"

@@ -7,10 +7,11 @@
 
 use std::collections::BTreeMap;
 
-use base::{GroupId, PaxosTag, SharedMap, ViewId};
+use base::{GroupId, NodeId, PaxosTag, SharedMap, ViewId};
 use middle::object::GroupRow;
 use node::NodeSnapshot;
 
+use super::copies::NodeCopy;
 use super::{Change, Checker, Scene, is_active};
 
 /// The number of recent states that are stored for comparison.
@@ -28,6 +29,7 @@ struct State {
 pub(super) struct UpdateOrder {
     /// The states, by view and by the number of the last applied update.
     states: BTreeMap<(ViewId, u64), State>,
+    copies: BTreeMap<NodeId, NodeCopy<GroupId, GroupRow>>,
 }
 
 impl Checker for UpdateOrder {
@@ -53,23 +55,20 @@ impl Checker for UpdateOrder {
         if scene.snapshot(snapshot.node).is_some_and(is_known) {
             return Ok(());
         }
-        let state = State {
-            tag: snapshot.tag,
-            owners: snapshot.groups.clone(),
-        };
-        let place = (view, snapshot.applied);
-        match self.states.get(&place) {
-            Some(known) if *known != state => {
-                return Err(format!(
-                    "after update {} {} has {state:?}, another had {known:?}",
-                    snapshot.applied,
-                    scene.node(snapshot.node)
-                ));
-            }
-            Some(_) => {}
-            None => {
-                self.states.insert(place, state);
-            }
+        let (tag, copy) = (snapshot.tag, self.copies.entry(snapshot.node).or_default());
+        let place = self.states.entry((view, snapshot.applied));
+        let known = place.or_insert_with(|| State {
+            tag,
+            owners: copy.reference_for(&snapshot.groups),
+        });
+        if known.tag != tag || !copy.advance(&snapshot.groups, &known.owners) {
+            let owners = snapshot.groups.clone();
+            return Err(format!(
+                "after update {} {} has {:?}, another had {known:?}",
+                snapshot.applied,
+                scene.node(snapshot.node),
+                State { tag, owners },
+            ));
         }
         while self.states.len() > REMEMBERED_MAX {
             self.states.pop_first();

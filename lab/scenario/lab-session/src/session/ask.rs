@@ -238,13 +238,10 @@ impl Session {
     pub fn database(&self, node: &str) -> Option<BTreeMap<String, BTreeMap<String, String>>> {
         let node = self.world.plan.names.node(node)?;
         let snapshot = self.world.snapshot(node)?;
-        let shown = |(key, values): (
-            &std::sync::Arc<str>,
-            &std::sync::Arc<BTreeMap<String, Value>>,
-        )| {
+        let shown = |(key, values): (&std::sync::Arc<str>, &middle::database::Values)| {
             let values = values
                 .iter()
-                .map(|(name, it)| (name.clone(), value_text(it)));
+                .map(|(name, it)| (name.to_owned(), value_text(it)));
             (key.to_string(), values.collect())
         };
         Some(snapshot.hive.keys().iter().map(shown).collect())

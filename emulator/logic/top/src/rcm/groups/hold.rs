@@ -215,7 +215,7 @@ impl Groups {
 
     /// Marks the groups that wait for one of `providers` for settling.
     pub(crate) fn wake_dependents(&mut self, model: &Model, providers: &BTreeSet<GroupId>) {
-        if providers.is_empty() {
+        if providers.is_disjoint(&self.providers) {
             return;
         }
         let waits = |id: &GroupId| {
@@ -226,6 +226,16 @@ impl Groups {
         };
         let waiting: Vec<GroupId> = self.records.keys().copied().filter(waits).collect();
         self.unsettled.extend(waiting);
+    }
+
+    /// Notes which groups others may have to wait for.
+    pub(crate) fn read_providers(&mut self, model: &Model) {
+        let named = model.groups.values().flat_map(|it| &it.after);
+        let volumes = model.resources.values();
+        let volumes = volumes.filter(|it| it.parameters.shared_disk().is_some());
+        self.providers = (named.map(|it| it.group))
+            .chain(volumes.map(|it| it.group))
+            .collect();
     }
 
     /// Applies the ColdStartSetting of a group that this node has just taken.

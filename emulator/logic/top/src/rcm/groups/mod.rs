@@ -33,6 +33,8 @@ pub(crate) struct Groups {
     /// The groups that, since they came here, have been kept offline by other groups or have lacked
     /// system resources. Nearly always empty.
     pub contended: BTreeSet<GroupId>,
+    /// The groups that others start after, or that have a shared volume.
+    providers: BTreeSet<GroupId>,
     /// Whether the view is open (agreed on, and with quorum), so that this node may decide and
     /// propose updates.
     pub open: bool,
@@ -56,6 +58,7 @@ impl Groups {
             records: BTreeMap::new(),
             unsettled: BTreeSet::new(),
             contended: BTreeSet::new(),
+            providers: BTreeSet::new(),
             open: false,
             formed_at: None,
             members: NodeSet::EMPTY,

@@ -17,7 +17,7 @@ use middle::object::StateChange;
 use crate::rcm::VirtualServer;
 use crate::rcm::supervisor::Supervisor;
 use crate::rcm::turn::Turn;
-use crate::restype::{ResourceKind, ResourceParameters};
+use crate::restype::ResourceParameters;
 
 /// An online virtual server, as it was last reported.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -37,7 +37,8 @@ impl Supervisor {
             ) => Some(*group),
             _ => None,
         };
-        let groups: BTreeSet<GroupId> = update.changes.iter().filter_map(group).collect();
+        let groups = update.changes.iter().filter_map(group);
+        let groups = BTreeSet::from_iter(groups.filter(|it| self.named_groups.contains(it)));
         for group in groups {
             self.review_servers_of(turn, group);
         }
@@ -47,22 +48,18 @@ impl Supervisor {
     /// changed.
     pub(crate) fn review_servers(&mut self, turn: &mut Turn<'_, '_>) {
         self.resources.review_plug_ins(turn);
-        let groups: Vec<GroupId> = turn.model.groups.keys().copied().collect();
-        for group in groups {
+        let names = turn.model.resources.values();
+        let names = names.filter(|it| network_name(&it.parameters).is_some());
+        self.named_groups = names.map(|it| it.group).collect();
+        for group in self.named_groups.clone() {
             self.review_servers_of(turn, group);
         }
     }
 
     fn review_servers_of(&mut self, turn: &mut Turn<'_, '_>, group: GroupId) {
-        let named = |kind| {
-            matches!(
-                kind,
-                ResourceKind::NetworkName | ResourceKind::DistributedNetworkName
-            )
-        };
         let of_group = turn.model.of_group(group);
         let names: Vec<ResourceId> = of_group
-            .filter(|(_, settings)| named(settings.kind()))
+            .filter(|(_, settings)| network_name(&settings.parameters).is_some())
             .map(|(id, _)| id)
             .collect();
         for id in names {
@@ -95,15 +92,19 @@ fn server(turn: &Turn<'_, '_>, group: GroupId, id: ResourceId) -> Option<Server>
     let objects = &turn.middle().objects;
     let node = objects.groups.get(&group)?.owner;
     let row = objects.resources.get(&id)?;
-    let name = match &turn.model.resources.get(&id)?.parameters {
-        ResourceParameters::NetworkName { name, .. }
-        | ResourceParameters::DistributedNetworkName { name } => name.clone(),
-        _ => return None,
-    };
+    let name = network_name(&turn.model.resources.get(&id)?.parameters)?.clone();
     let parts = turn.model.of_group(group);
     (row.state == ResourceState::Online).then(|| Server {
         name,
         node,
         parts: parts.map(|(_, part)| part.parameters.clone()).collect(),
     })
+}
+
+fn network_name(parameters: &ResourceParameters) -> Option<&String> {
+    match parameters {
+        ResourceParameters::NetworkName { name, .. }
+        | ResourceParameters::DistributedNetworkName { name } => Some(name),
+        _ => None,
+    }
 }

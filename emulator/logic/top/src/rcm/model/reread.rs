@@ -1,8 +1,11 @@
 //! Updates the typed model of groups and resources from the cluster database (the hive)
 //! incrementally, because most updates touch only one group or resource.
 
+use std::sync::Arc;
+
+use base::shared_map::Difference;
 use base::{GroupId, NodeId, ResourceId};
-use middle::database::{Hive, Value};
+use middle::database::{Hive, Value, Values};
 
 use super::{ClusterPolicy, GroupSettings, Model, ModelError, ResourceSettings, generation};
 
@@ -12,16 +15,18 @@ const DEFAULT_OWNER: &str = "DefaultOwner";
 /// shortcut pays because every move changes DefaultOwner, and it is safe because no DefaultOwner
 /// can make a model invalid.
 pub(crate) fn default_owners(before: &Hive, hive: &Hive) -> Option<Vec<(GroupId, NodeId)>> {
-    let is_other = |it: &(&str, &Value)| it.0 != DEFAULT_OWNER;
-    let owner = |key: &str| {
-        let group = GroupId(key.strip_prefix("Groups\\")?.parse().ok()?);
-        let node = NodeId::new(hive.dword(key, DEFAULT_OWNER)?.try_into().ok()?)?;
-        let (then, now) = (before.values(key), hive.values(key));
-        then.filter(is_other)
-            .eq(now.filter(is_other))
-            .then_some((group, node))
+    before.keys().diff(hive.keys()).map(default_owner).collect()
+}
+
+/// Returns the group and its new DefaultOwner, if a key differs in nothing else.
+fn default_owner((key, then, now): Difference<'_, Arc<str>, Values>) -> Option<(GroupId, NodeId)> {
+    let group = GroupId(key.strip_prefix("Groups\\")?.parse().ok()?);
+    let Value::Dword(number) = now?.get(DEFAULT_OWNER)? else {
+        return None;
     };
-    hive.touched_since(before)?.into_iter().map(owner).collect()
+    let node = NodeId::new((*number).try_into().ok()?)?;
+    let is_only_change = then?.equal_apart_from(now?, DEFAULT_OWNER);
+    is_only_change.then_some((group, node))
 }
 
 /// Returns whether the model is read from this key.
@@ -56,8 +61,11 @@ impl Model {
             return None;
         }
         let mut model = self.clone();
-        for (key, old, new) in before.keys().diff(hive.keys()) {
-            if is_model_key(key) {
+        let mut owners = Vec::new();
+        for difference @ (key, old, new) in before.keys().diff(hive.keys()) {
+            if let Some(owner) = default_owner(difference) {
+                owners.push(owner);
+            } else if is_model_key(key) {
                 old.and(new)?;
                 model.reread_key(hive, key)?;
             }
@@ -65,6 +73,7 @@ impl Model {
         if model.groups != self.groups || model.resources != self.resources {
             model.validate().ok()?;
         }
+        model.set_default_owners(owners);
         Some(model)
     }
 

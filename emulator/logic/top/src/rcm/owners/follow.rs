@@ -25,8 +25,8 @@ impl Groups {
         let has_sites = turn.middle().settings.generation.has(Feature::Sites);
         let is_far = |from| has_sites && !site_of(turn, to).contains(from);
         let mut resources = turn.model.of_group(of);
-        if !resources.any(|(_, it)| it.parameters.shared_disk().is_some())
-            || !self.ownership.owner(of).is_some_and(is_far)
+        if !self.ownership.owner(of).is_some_and(is_far)
+            || !resources.any(|(_, it)| it.parameters.shared_disk().is_some())
         {
             return;
         }

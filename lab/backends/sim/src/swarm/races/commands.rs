@@ -240,7 +240,7 @@ fn state(run: &Run<'_>) -> BTreeMap<String, String> {
         let entry = |(name, value): (_, &Value)| (format!("{key}/{name}"), format!("{value:?}"));
         let lasting = values
             .iter()
-            .filter(|it| !TIME_STAMPS.contains(&it.0.as_str()));
+            .filter(|it| !TIME_STAMPS.contains(&it.0));
         state.extend(lasting.map(entry));
     }
     for (node, it) in &seen.nodes {
