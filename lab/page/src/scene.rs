@@ -9,6 +9,7 @@ use base::{
     ResourceState,
 };
 use lab_backend::Backend;
+use lab_backend::backend::TouchCursor;
 use lab_backend::log::Entry;
 use lab_backend::observation::{NodeSeen, Observation, Observer, authority};
 use lab_environment::net::Rule;
@@ -201,6 +202,7 @@ pub(crate) struct Scenery {
     /// skipped.
     sources: BTreeMap<NodeId, Source>,
     pub(crate) inputs: Inputs,
+    pub(crate) cursor: TouchCursor,
     rules: Vec<(FaultId, Rule)>,
     /// A cache of the voters and of whether quorum is forced, by the version of the cluster
     /// database.
@@ -235,18 +237,25 @@ impl Scenery {
         })
     }
 
-    /// Observes all nodes and disks, and the groups that may have changed with their resources.
+    /// Observes all nodes, and the groups and disks that may have changed.
     fn observe(&mut self, world: &dyn Backend) -> Observation {
         let (observer, plan) = (Observer::of(world), &world.plan);
         let nodes = plan.all().iter().map(|it| (it, observer.node(it)));
         let mut nodes = nodes.collect();
         self.logged.complete_nodes(&mut nodes);
-        let mut stale = self.inputs.stale_groups(world, &nodes);
+        let touched = world.roles_to_check(&mut self.cursor);
+        let mut stale = self.inputs.stale_groups(world, &nodes, &touched);
         stale.extend(self.logged.moving());
         stale.retain(|it| plan.model.groups.contains_key(it));
         let resources = stale.iter().flat_map(|it| plan.model.of_group(*it));
         let resources = resources.map(|(id, _)| (id, observer.resource(id)));
-        let holders = plan.disks.iter().map(|it| (it.id, world.holder(it.id)));
+        let disks = match touched.len() == plan.model.groups.len() {
+            true => Vec::from_iter(plan.disks.iter().map(|it| it.id)),
+            false => (touched.iter().flat_map(|it| plan.model.of_group(*it)))
+                .filter_map(|(_, it)| it.parameters.disk())
+                .collect(),
+        };
+        let holders = disks.into_iter().map(|it| (it, world.holder(it)));
         Observation {
             at: world.now(),
             nodes,

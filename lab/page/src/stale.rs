@@ -10,9 +10,9 @@ use base::{GroupId, NodeId, NodeSet, NodeStanding, ResourceId, ResourceState, Sh
 use lab_backend::Backend;
 use lab_backend::observation::{NodeSeen, authority, has_failed, really_on};
 use lab_environment::RunState;
+use lab_environment::products::Guest;
 use lab_file::model::GuestState;
 use middle::object::GroupRow;
-use top::rcm::ResourceParameters;
 use top::rcm::model::{GroupSettings, ResourceSettings};
 
 /// The inputs that all groups share.
@@ -37,23 +37,23 @@ pub(crate) struct Inputs {
     table: SharedMap<GroupId, GroupRow>,
     /// The states of resources that each node reports.
     reported: Vec<SharedMap<ResourceId, ResourceState>>,
-    /// The resources that really run: their nodes, and those of them on which they have failed.
-    running: Vec<(ResourceId, [NodeSet; 2])>,
-    /// The same of the disks and the witness, which run where they are held.
-    held: Vec<(ResourceId, [NodeSet; 2])>,
-    guests: Vec<(ResourceId, GuestState)>,
+    /// Of each resource: the nodes that really run it, those of them on which it has failed, and
+    /// the state of its guest.
+    outside: BTreeMap<ResourceId, (NodeSet, NodeSet, Option<GuestState>)>,
 }
 
 impl Inputs {
-    /// Returns the groups of which an input has changed since the last call.
+    /// Returns the groups of which an input has changed since the last call. Outside the nodes'
+    /// tables, only the `touched` ones can have changed.
     pub(crate) fn stale_groups(
         &mut self,
         world: &dyn Backend,
         nodes: &BTreeMap<NodeId, NodeSeen>,
+        touched: &BTreeSet<GroupId>,
     ) -> BTreeSet<GroupId> {
         let model = &world.plan.model;
         let mut stale = self.changed_in_tables(world);
-        stale.extend(self.changed_outside(world));
+        stale.extend(self.changed_outside(world, touched));
         let common = Some(Common::of(world, nodes));
         let is_reconfigured = self.groups.diff(&model.groups).next().is_some()
             || self.resources.diff(&model.resources).next().is_some();
@@ -80,52 +80,22 @@ impl Inputs {
         changed
     }
 
-    fn changed_outside(&mut self, world: &dyn Backend) -> Vec<GroupId> {
-        let (resources, products) = (&world.plan.model.resources, world.outside.products());
-        let with_failures = |(id, nodes): (ResourceId, NodeSet)| {
+    fn changed_outside(&mut self, world: &dyn Backend, groups: &BTreeSet<GroupId>) -> Vec<GroupId> {
+        let (model, products) = (&world.plan.model, world.outside.products());
+        let mut changed = Vec::new();
+        for (id, settings) in groups.iter().flat_map(|it| model.of_group(*it)) {
+            let nodes = really_on(world, id);
             let failed = nodes.iter().filter(|node| has_failed(world, *node, id));
-            (id, [nodes, failed.collect()])
-        };
-        let running = world.outside.running().map(with_failures);
-        let mut changed = replace(&mut self.running, running.collect());
-        let held = resources.iter().filter(|(_, it)| is_held(&it.parameters));
-        let held = held.map(|(id, _)| with_failures((*id, really_on(world, *id))));
-        changed.extend(replace(&mut self.held, held.collect()));
-        let guests = products.guests().map(|(id, it)| (id, it.state()));
-        changed.extend(replace(&mut self.guests, guests.collect()));
-        // The scene of an availability group also has the state of each replica.
-        changed.extend(products.availability_groups().map(|(id, _)| id));
-        let groups = changed.iter().filter_map(|it| resources.get(it));
-        groups.map(|it| it.group).collect()
+            let state = (nodes, failed.collect(), products.guest(id).map(Guest::state));
+            // The scene of an availability group also has the state of each replica.
+            if self.outside.insert(id, state) != Some(state)
+                || products.availability_group(id).is_some()
+            {
+                changed.push(settings.group);
+            }
+        }
+        changed
     }
-}
-
-/// Replaces a list that is sorted by resource; returns the resources whose entries differ.
-fn replace<T: PartialEq>(
-    known: &mut Vec<(ResourceId, T)>,
-    present: Vec<(ResourceId, T)>,
-) -> Vec<ResourceId> {
-    let before = std::mem::replace(known, present);
-    if before == *known {
-        return Vec::new();
-    }
-    let is_in = |list: &[(ResourceId, T)], entry: &(ResourceId, T)| {
-        let place = list.binary_search_by_key(&entry.0, |(id, _)| *id);
-        place.is_ok_and(|place| list[place] == *entry)
-    };
-    let gone = before.iter().filter(|it| !is_in(known, it));
-    let new = known.iter().filter(|it| !is_in(&before, it));
-    gone.chain(new).map(|(id, _)| *id).collect()
-}
-
-/// Returns whether a resource runs where a disk or the witness share is held.
-fn is_held(parameters: &ResourceParameters) -> bool {
-    matches!(
-        parameters,
-        ResourceParameters::PhysicalDisk { .. }
-            | ResourceParameters::FileShareWitness
-            | ResourceParameters::CloudWitness
-    )
 }
 
 impl Common {
@@ -180,6 +150,7 @@ scenario:
         let (mut sparing, mut thorough) = (Recorder::default(), Recorder::default());
         let _report = lab_player::play_watched(&mut session, 1, &mut |_| {}, &mut |world| {
             thorough.scenery.inputs = Inputs::default();
+            thorough.scenery.cursor = Default::default();
             thorough.look(world);
             sparing.look(world);
             world.now() < Timestamp::ZERO + std::time::Duration::from_secs(3_600)

@@ -1,15 +1,32 @@
 //! Finds nodes that are equal in everything that decides a failover, so that only one of them needs
 //! to be failed.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use admin_api::Snapshot;
 use admin_api::snapshot::NodeInfo;
 use base::GroupId;
+use sim::World;
+use top::rcm::ResourceParameters;
 use top::rcm::model::{GroupSettings, Model, ResourceSettings};
 
 use crate::baseline::Baseline;
 use crate::failure::{Failure, FailureKind, Part};
+
+/// Of roles that differ only in their names, addresses and disks of one array, this many get a
+/// failure of their own resource. Each such failure simulates the whole cluster, so failing all
+/// would take quadratic time.
+const SIMILAR_MAX: usize = 16;
+
+/// A group, with the keys by which it is compared with others.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Owned {
+    /// Equal for groups that are interchangeable in every failure.
+    shape: String,
+    id: GroupId,
+    /// Equal for groups that react alike when a resource of their own fails.
+    likeness: String,
+}
 
 /// Classes of interchangeable nodes, and which of their roles correspond.
 #[derive(Debug, Default)]
@@ -33,22 +50,29 @@ impl Symmetry {
             groups_by_owner(baseline, snapshot),
             named_nodes(baseline, snapshot),
         );
-        let mut firsts = BTreeMap::new();
+        let (mut firsts, mut similar) = (BTreeMap::new(), BTreeMap::<String, usize>::new());
         for node in &snapshot.nodes {
-            let (shapes, groups): (Vec<String>, Vec<GroupId>) = owned
-                .remove(&node.name)
-                .unwrap_or_default()
-                .into_iter()
-                .unzip();
-            for (shape, id) in shapes.iter().zip(&groups) {
-                let Some(name) = baseline.roles.get(id).map(|it| &it.name) else {
+            let owned = owned.remove(&node.name).unwrap_or_default();
+            for group in &owned {
+                let Some(name) = baseline.roles.get(&group.id).map(|it| &it.name) else {
                     continue;
                 };
-                let first = firsts
-                    .entry((shape.clone(), is_off.then_some(*id)))
-                    .or_insert(name);
-                symmetry.roles.insert(name.clone(), (*id, (*first).clone()));
+                let count = similar.entry(group.likeness.clone()).or_default();
+                *count += 1;
+                let key = match is_off {
+                    true => format!("{:?}", group.id),
+                    false if *count > SIMILAR_MAX && !firsts.contains_key(&group.shape) => {
+                        format!("like {}", group.likeness)
+                    }
+                    false => group.shape.clone(),
+                };
+                let first = firsts.entry(key).or_insert(name);
+                symmetry
+                    .roles
+                    .insert(name.clone(), (group.id, (*first).clone()));
             }
+            let (shapes, groups): (Vec<String>, Vec<GroupId>) =
+                owned.into_iter().map(|it| (it.shape, it.id)).unzip();
             let identity = (is_off || named.contains(&node.name)).then_some(&node.name);
             let next = signatures.len();
             let class = signatures
@@ -205,11 +229,11 @@ fn named_nodes(baseline: &Baseline, snapshot: &Snapshot) -> Vec<String> {
         .collect()
 }
 
-/// Returns the groups of each node, each paired with its `shape` and sorted by shape.
+/// Returns the groups of each node, sorted by shape.
 fn groups_by_owner(
     baseline: &Baseline,
     snapshot: &Snapshot,
-) -> BTreeMap<String, Vec<(String, GroupId)>> {
+) -> BTreeMap<String, Vec<Owned>> {
     let session = baseline.session();
     let (plan, observer) = (&session.world().plan, session.observer());
     let listed: BTreeMap<&String, _> = snapshot
@@ -220,6 +244,8 @@ fn groups_by_owner(
     let grown = baseline.grown.iter().flat_map(|it| &it.lab.cluster.groups);
     let grown = BTreeMap::from_iter(grown.map(|group| (&group.name, group)));
     let mut owned = BTreeMap::<String, Vec<_>>::new();
+    let providers = plan.model.groups.values().flat_map(|it| &it.after);
+    let providers = BTreeSet::from_iter(providers.map(|it| it.group));
     for (id, settings) in &plan.model.groups {
         let seen = observer.group(*id);
         let steering = ["PreferredSite", "ResiliencyPeriod"]
@@ -235,45 +261,72 @@ fn groups_by_owner(
         let grown = grown.get(&settings.name);
         let in_use = grown.map(|it| Vec::from_iter(it.resources.iter().map(|it| it.memory_bytes)));
         let is_role = baseline.roles.contains_key(id);
-        let shape = format!(
-            "{} {:?}",
-            shape(&plan.model, *id, settings),
-            (
-                seen.state,
-                steering,
-                sizes.collect::<Vec<_>>(),
-                in_use,
-                is_role
-            )
-        );
-        seen.owner().into_iter().for_each(|it| {
-            owned
-                .entry(plan.names.of_node(it))
-                .or_default()
-                .push((shape.clone(), *id))
-        });
+        let sizes = Vec::from_iter(sizes);
+        let state = format!("{:?}", (seen.state, steering, sizes, in_use, is_role));
+        let is_tied = !settings.anti_affinity.is_empty()
+            || !settings.after.is_empty()
+            || providers.contains(id);
+        let key = |describe: &dyn Fn(&ResourceSettings) -> Option<String>| {
+            let key = shape(&plan.model, *id, settings, describe).filter(|_| !is_tied);
+            format!("{} {state}", key.unwrap_or_else(|| format!("{id:?}")))
+        };
+        let likeness = key(&|it| without_names(it, session.world()));
+        let group = Owned {
+            shape: key(&plain),
+            id: *id,
+            likeness: format!("{likeness} {:?}", settings.preferred_owners),
+        };
+        if let Some(owner) = seen.owner() {
+            let owner = plan.names.of_node(owner);
+            owned.entry(owner).or_default().push(group);
+        }
     }
     owned.values_mut().for_each(|it| it.sort());
     owned
 }
 
-/// Returns a key of all settings of a group except its names. Only independent groups of plain
-/// programs and virtual machines can have equal keys.
-fn shape(model: &Model, id: GroupId, group: &GroupSettings) -> String {
-    let is_plain = |it: &ResourceSettings| {
-        it.parameters.hosted().is_some()
-            && !it.kind().is_replicated()
-            && it.possible_owners.is_none()
+/// Describes a plain program or virtual machine that may run on every node.
+fn plain(it: &ResourceSettings) -> Option<String> {
+    let is_plain = it.parameters.hosted().is_some()
+        && !it.kind().is_replicated()
+        && it.possible_owners.is_none();
+    is_plain.then(|| format!("{:?}", (it.type_name(), it.parameters.service())))
+}
+
+/// Describes a resource without its names, its address and the number of its disk; `None` if other
+/// roles or copies depend on it.
+fn without_names(it: &ResourceSettings, world: &World) -> Option<String> {
+    use ResourceParameters as Of;
+    let plan = &world.plan;
+    let particulars = match &it.parameters {
+        Of::PhysicalDisk { disk, shared } => {
+            let is_alone = !shared && !plan.products.replicated.contains_key(disk);
+            let array = plan.disks.get(usize::from(disk.0))?.array;
+            is_alone.then(|| array.to_string())?
+        }
+        Of::IpAddress { network, .. } | Of::Ipv6Address { network, .. } => format!("{network:?}"),
+        Of::NetworkName { settings, .. } => format!("{settings:?}"),
+        Of::FileServer { .. } | Of::FileShare { .. } => String::new(),
+        Of::Hosted(hosted) if !it.kind().is_replicated() => {
+            let service = it.parameters.service();
+            let values = hosted.values.iter().filter(|it| Some(&*it.1) != service);
+            let machines = plan.members.iter().map(|it| &it.machine);
+            let installed = machines.map(|it| service.is_some_and(|name| it.services.contains_key(name)));
+            format!("{:?}", (Vec::from_iter(values), Vec::from_iter(installed)))
+        }
+        _ => return None,
     };
-    let is_tied = !group.anti_affinity.is_empty()
-        || !group.after.is_empty()
-        || model
-            .groups
-            .values()
-            .any(|it| it.after.iter().any(|it| it.group == id));
-    if is_tied || !model.of_group(id).all(|it| is_plain(it.1)) {
-        return format!("{id:?}");
-    }
+    Some(format!("{} {:?} {particulars}", it.type_name(), it.possible_owners))
+}
+
+/// Returns a key of the policies of a group and its resources; `None` if `describe` has no key for
+/// one of those.
+fn shape(
+    model: &Model,
+    id: GroupId,
+    group: &GroupSettings,
+    describe: &dyn Fn(&ResourceSettings) -> Option<String>,
+) -> Option<String> {
     let position = |of| group.resources.iter().position(|it| *it == of);
     let resource = |(_, it): (_, &ResourceSettings)| {
         let providers: Vec<Vec<_>> = it
@@ -296,16 +349,7 @@ fn shape(model: &Model, id: GroupId, group: &GroupSettings) -> String {
             it.deadlock_timeout,
             it.separate_monitor,
         );
-        format!(
-            "{:?}",
-            (
-                it.type_name(),
-                it.parameters.service(),
-                providers,
-                restart,
-                checks
-            )
-        )
+        Some(format!("{:?}", (describe(it)?, providers, restart, checks)))
     };
     let policy = (
         group.priority,
@@ -315,8 +359,6 @@ fn shape(model: &Model, id: GroupId, group: &GroupSettings) -> String {
         group.cold_start,
         group.locked,
     );
-    format!(
-        "{policy:?} {:?}",
-        model.of_group(id).map(resource).collect::<Vec<_>>()
-    )
+    let resources: Option<Vec<_>> = model.of_group(id).map(resource).collect();
+    Some(format!("{policy:?} {:?}", resources?))
 }

@@ -25,6 +25,7 @@ mod states;
 pub mod status;
 mod value;
 
+pub use limits::OBJECT_NAME_BYTES_MAX;
 pub use advice::{Advice, advice};
 pub use health::{Defect, DefectKind, UNREACHABLE_FROM, defects};
 pub use operation::{

@@ -4,8 +4,8 @@ use serde_json::Value as Json;
 
 use crate::{Operation, Refusal, Request, Value};
 
-/// The longest name of a role or resource, as in lab files.
-const NAME_BYTES_MAX: usize = 255;
+/// The longest name of a role or resource, in bytes.
+pub const OBJECT_NAME_BYTES_MAX: usize = 255;
 /// The longest text or list of any other kind. A command line of Windows has 32,767 characters.
 const VALUE_BYTES_MAX: usize = 64 << 10;
 /// ERROR_INVALID_PARAMETER.
@@ -40,7 +40,7 @@ impl Operation {
             } if name.eq_ignore_ascii_case("Name") => text,
             _ => return Ok(()),
         };
-        check("the name of an object", name.len(), NAME_BYTES_MAX)
+        check("the name of an object", name.len(), OBJECT_NAME_BYTES_MAX)
     }
 }
 

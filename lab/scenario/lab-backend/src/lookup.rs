@@ -1,5 +1,7 @@
 //! Finds the disks of resources in a plan.
 
+use std::collections::BTreeMap;
+
 use base::{DiskId, ResourceId};
 use lab_plan::Plan;
 
@@ -7,6 +9,18 @@ use lab_plan::Plan;
 #[must_use]
 pub fn disk_of(plan: &Plan, resource: ResourceId) -> Option<DiskId> {
     plan.model.resources.get(&resource)?.parameters.disk()
+}
+
+/// Returns the resources of each disk that has one.
+#[must_use]
+pub fn resources_by_disk(plan: &Plan) -> BTreeMap<DiskId, Vec<ResourceId>> {
+    let mut resources: BTreeMap<DiskId, Vec<ResourceId>> = BTreeMap::new();
+    for (id, settings) in &plan.model.resources {
+        if let Some(disk) = settings.parameters.disk() {
+            resources.entry(disk).or_default().push(*id);
+        }
+    }
+    resources
 }
 
 /// Returns the disks that a resource depends on, and the volume of a virtual machine.

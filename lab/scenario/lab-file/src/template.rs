@@ -3,6 +3,8 @@
 
 use std::borrow::Cow;
 
+use admin_api::OBJECT_NAME_BYTES_MAX;
+
 use crate::diagnostic::Diagnostic;
 use crate::rule::Rule;
 use crate::source::Span;
@@ -19,8 +21,6 @@ pub(crate) const OBJECT_OR_RANGE_PATTERN: &str =
     r#"^(?! )(?:[^\x00-\x1f/\[\]{}*?"]|\[[^\]]*\]|\$\{[^}]*\})+$"#;
 /// The longest name of a machine, network or disk, in bytes.
 const NAME_BYTES_MAX: usize = 63;
-/// The longest name of a group or resource, in bytes.
-const OBJECT_NAME_BYTES_MAX: usize = 255;
 
 /// The longest range or selector, in bytes; enough for any range or selector whose names are valid.
 pub(crate) const WORD_BYTES_MAX: usize = 512;

@@ -1,6 +1,7 @@
 //! Plans the cluster-wide settings, the members and the other machines.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Duration;
 
 use base::{Defaults, NetworkId};
@@ -164,16 +165,16 @@ pub(crate) fn routers(lab: &Lab, names: &Names) -> Result<Vec<Router>, PlanError
     lab.routers.iter().map(router).collect()
 }
 
-fn modelled_services(lab: &Lab) -> BTreeSet<String> {
+fn modelled_services(lab: &Lab) -> Arc<BTreeSet<String>> {
     let services = lab.modelled_services();
-    services.map(|(_, service)| service.to_owned()).collect()
+    Arc::new(services.map(|(_, service)| service.to_owned()).collect())
 }
 
 fn machine(
     lab: &Lab,
     node: &model::Node,
     names: &Names,
-    modelled_services: &BTreeSet<String>,
+    modelled_services: &Arc<BTreeSet<String>>,
 ) -> Result<Machine, PlanError> {
     let adapter = |adapter: &model::Adapter| {
         let network = names
@@ -195,7 +196,7 @@ fn machine(
         processors: node.processors,
         name_servers: controllers(lab, names, &node.name_servers)?,
         services: node.services.iter().cloned().collect(),
-        modelled_services: modelled_services.clone(),
+        modelled_services: Arc::clone(modelled_services),
         software: node.software.clone(),
         needs: node.needs.clone(),
     })
@@ -203,7 +204,7 @@ fn machine(
 
 fn node(lab: &Lab, names: &Names, name: &str) -> Result<NodeSettings, PlanError> {
     let node = find(lab, name)?;
-    let machine = machine(lab, node, names, &BTreeSet::new())?;
+    let machine = machine(lab, node, names, &Arc::default())?;
     let weight = u32::from(node.votes.min(1));
     Ok(NodeSettings {
         name: node.name.clone(),

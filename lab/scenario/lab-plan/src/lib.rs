@@ -74,7 +74,7 @@ pub struct Machine {
     /// Its installed services: command lines by name.
     pub services: BTreeMap<String, String>,
     /// The services that only the simulator has, without a command line.
-    pub modelled_services: BTreeSet<String>,
+    pub modelled_services: Arc<BTreeSet<String>>,
     /// The environment that its programs run in.
     pub software: lab_file::model::Software,
     /// The machines that have to be healthy before it starts.

@@ -1,6 +1,7 @@
 //! The mapping between ids and names.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use base::{DiskId, GroupId, NetworkId, NodeId, NodeSet, ResourceId, limits};
 use lab_file::model::core::CORE_GROUP;
@@ -27,6 +28,7 @@ pub struct Names {
     pub(crate) endpoints: BTreeMap<usize, String>,
     /// Disks as `array/lun`.
     pub disks: Vec<LunRef>,
+    disk_ids: Arc<BTreeMap<LunRef, DiskId>>,
     /// Groups; the core group comes first.
     pub groups: Vec<String>,
     /// Resources, each with its group's name.
@@ -48,6 +50,7 @@ impl Names {
             arrays: lab.storage.iter().map(|it| it.name.clone()).collect(),
             endpoints: BTreeMap::new(),
             disks: lab.disks().collect(),
+            disk_ids: Arc::new(lab.disks().zip((0..=u16::MAX).map(DiskId)).collect()),
             groups: std::iter::once(CORE_GROUP.to_owned()).chain(own).collect(),
             resources: Vec::new(),
             ids: BTreeMap::new(),
@@ -77,8 +80,7 @@ impl Names {
     /// Returns the id of a disk.
     #[must_use]
     pub fn disk(&self, lun: &LunRef) -> Option<DiskId> {
-        let place = self.disks.iter().position(|it| it == lun)?;
-        u16::try_from(place).ok().map(DiskId)
+        self.disk_ids.get(lun).copied()
     }
 
     /// Returns the id of the group with this name; the newest if the name was reused.

@@ -3,6 +3,8 @@
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
+use std::collections::BTreeMap;
+
 use base::restype::Hosted;
 use base::{DiskId, NetworkId};
 use lab_file::model::{self, BlockSize, EndpointHost, EndpointKind, Lab, ReservationSupport};
@@ -123,7 +125,7 @@ fn located(mut external: model::External, lab: &Lab) -> model::External {
 }
 
 pub(crate) fn disks(lab: &Lab, names: &Names) -> Vec<Disk> {
-    let mut disks = Vec::new();
+    let (mut disks, mut mounts) = (Vec::new(), mounts(lab));
     for (array, shelf) in lab.storage.iter().enumerate() {
         for (place, unit) in (0_u16..).zip(&shelf.luns) {
             let numbers = shelf.external.as_ref().map(|it| &it.numbers);
@@ -142,7 +144,7 @@ pub(crate) fn disks(lab: &Lab, names: &Names) -> Vec<Disk> {
                     blocks: (unit.size_bytes / u64::from(block_bytes)).max(1),
                     block_bytes,
                     physical_exponent: if unit.block == BlockSize::B512e { 3 } else { 0 },
-                    mount: mount(lab, &reference),
+                    mount: mounts.remove(&reference),
                 });
             }
         }
@@ -150,20 +152,25 @@ pub(crate) fn disks(lab: &Lab, names: &Names) -> Vec<Disk> {
     disks
 }
 
-fn mount(lab: &Lab, lun: &model::LunRef) -> Option<Mount> {
+/// Returns how each disk is mounted, according to the first group that mounts it.
+fn mounts(lab: &Lab) -> BTreeMap<&model::LunRef, Mount> {
     use model::ResourceKind::{ClusterSharedVolume, PhysicalDisk};
-    let is_on_it = |it: &&model::Resource| match &it.kind {
-        PhysicalDisk { lun: own } | ClusterSharedVolume { lun: own, .. } => own == lun,
-        _ => false,
-    };
-    lab.cluster.groups.iter().find_map(|group| {
-        let disk = group.resources.iter().find(is_on_it)?;
-        Some(Mount {
-            volume: matches!(disk.kind, ClusterSharedVolume { .. }).then(|| disk.name.clone()),
-            path: disk.mount.clone()?,
-            user: group.resources.iter().find_map(user),
-        })
-    })
+    let mut mounts = BTreeMap::new();
+    for group in &lab.cluster.groups {
+        for disk in &group.resources {
+            if let PhysicalDisk { lun } | ClusterSharedVolume { lun, .. } = &disk.kind
+                && let Some(path) = &disk.mount
+            {
+                let is_volume = matches!(disk.kind, ClusterSharedVolume { .. });
+                mounts.entry(lun).or_insert_with(|| Mount {
+                    volume: is_volume.then(|| disk.name.clone()),
+                    path: path.clone(),
+                    user: group.resources.iter().find_map(user),
+                });
+            }
+        }
+    }
+    mounts
 }
 
 fn user(resource: &model::Resource) -> Option<String> {

@@ -17,6 +17,45 @@ pub fn assumed_part(log: &Log, plan: &Plan, role: GroupId, outage: Range<Timesta
     among(&entries[first..], plan, Some(role), outage)
 }
 
+/// The entries of a log that [`assumed_part`] needs, by role, for a caller that asks about many.
+#[derive(Debug, Default)]
+pub struct Starts {
+    read: usize,
+    /// Each entry has its position among these. Boots belong to no role.
+    entries: BTreeMap<Option<GroupId>, Vec<(usize, Entry)>>,
+    count: usize,
+}
+
+impl Starts {
+    /// Works like [`assumed_part`], on the same log at each call.
+    pub fn assumed_part(
+        &mut self,
+        log: &Log,
+        plan: &Plan,
+        role: GroupId,
+        outage: Range<Timestamp>,
+    ) -> Duration {
+        for entry in log.unread(&mut self.read) {
+            let role = match &entry.what {
+                What::World(WorldEvent::PowerOn(_)) => None,
+                What::Notice(
+                    _,
+                    Notice::ResourceState { resource, .. } | Notice::OfProduct { resource, .. },
+                ) if let Some(settings) = plan.model.resources.get(resource) => Some(settings.group),
+                _ => continue,
+            };
+            self.count += 1;
+            let entries = self.entries.entry(role).or_default();
+            entries.push((self.count, entry.clone()));
+        }
+        let lists = [None, Some(role)].map(|it| self.entries.get(&it));
+        let own = lists.into_iter().flatten().flatten();
+        let mut own = Vec::from_iter(own.filter(|(_, entry)| entry.at >= outage.start));
+        own.sort_by_key(|(position, _)| *position);
+        among(own.iter().map(|(_, entry)| entry), plan, Some(role), outage)
+    }
+}
+
 /// Like [`assumed_part`], for all roles and for the boots of the nodes that join.
 #[must_use]
 pub fn assumed_of_all(log: &Log, plan: &Plan, period: Range<Timestamp>) -> Duration {

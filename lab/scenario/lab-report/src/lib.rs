@@ -16,4 +16,3 @@ pub mod statistics;
 pub mod story;
 pub mod summary;
 
-pub use assumed::assumed_part;

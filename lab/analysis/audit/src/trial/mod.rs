@@ -9,9 +9,11 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{GroupId, GroupState, NodeSet, Timestamp};
+use lab_backend::backend::TouchCursor;
 use lab_backend::{Backend, Stop};
 use lab_file::model::{Claim, ClusterState, Mode, Selector, Timing};
 use lab_file::write;
+use lab_report::assumed::Starts;
 use lab_report::report::Finding as Overlap;
 use lab_report::summary::longest_wait;
 use lab_session::Rest;
@@ -280,6 +282,8 @@ struct Trial<'a> {
     /// The time at which quorum was lost, if it has not returned.
     quorum_lost_at: Option<Timestamp>,
     outcome: Outcome,
+    cursor: TouchCursor,
+    starts: Starts,
 }
 
 impl<'a> Trial<'a> {
@@ -295,6 +299,8 @@ impl<'a> Trial<'a> {
             back: BTreeMap::new(),
             quorum_lost_at: None,
             outcome: Outcome::default(),
+            cursor: TouchCursor::default(),
+            starts: Starts::default(),
         }
     }
 
@@ -354,7 +360,9 @@ impl<'a> Trial<'a> {
     fn poll(&mut self) {
         let (now, observer) = (self.now(), self.session.observer());
         let mut events = Vec::new();
-        for (id, role) in &self.baseline.roles {
+        let touched = self.session.world().roles_to_check(&mut self.cursor);
+        let roles = &self.baseline.roles;
+        for (id, role) in touched.iter().filter_map(|it| roles.get_key_value(it)) {
             let is_up = role.is_up(*id, self.session.world());
             match (is_up, self.down.get(id).copied()) {
                 (false, None) => {
@@ -368,7 +376,7 @@ impl<'a> Trial<'a> {
                     );
                     downtime.total += now.since(since);
                     downtime.assumed +=
-                        lab_report::assumed_part(&world.log, &world.plan, *id, since..now);
+                        self.starts.assumed_part(&world.log, &world.plan, *id, since..now);
                     let stale = role.names.iter().filter_map(|it| it.stale_for(world));
                     downtime.cached = stale.max().unwrap_or_default();
                     self.down.remove(id);

@@ -46,9 +46,11 @@ fn is_persistent_reserve(command: &Command) -> bool {
 
 const NODE_NAME: &str = "iqn.2026-01.example.looksalive:node-";
 
-/// A simulated array with its sessions.
+/// A simulated target with its sessions. An array has one for every 256 LUNs.
 #[derive(Clone, Debug)]
 struct Shelf {
+    /// The index of its array in the plan.
+    of_array: usize,
     array: Array,
     sessions: BTreeMap<NodeId, NexusId>,
     /// Whether it rejects all persistent reservation commands.
@@ -76,12 +78,13 @@ pub struct Storage {
 }
 
 impl Storage {
-    /// Adds an array. Its disks are numbered by the caller.
-    pub fn add_array(&mut self, array: Array, disks: impl IntoIterator<Item = (DiskId, Lun)>) {
+    /// Adds a target to the array with the index `of_array`. Its disks are numbered by the caller.
+    pub fn add_array(&mut self, of_array: usize, array: Array, disks: impl IntoIterator<Item = (DiskId, Lun)>) {
         let place = self.shelves.len();
         self.disks
             .extend(disks.into_iter().map(|(disk, lun)| (disk, (place, lun))));
         self.shelves.push(Shelf {
+            of_array,
             array,
             sessions: BTreeMap::new(),
             refuses_reservations: false,
@@ -108,18 +111,13 @@ impl Storage {
         self.disks.keys().copied()
     }
 
-    /// Returns the number of arrays.
-    #[must_use]
-    pub fn arrays(&self) -> usize {
-        self.shelves.len()
-    }
 
     /// Ends the sessions of nodes that have lost their path.
     pub fn drop_sessions(&mut self, paths: &DiskPaths, networks: &Networks) {
         for place in 0..self.shelves.len() {
             let nodes: Vec<NodeId> = self.shelves[place].sessions.keys().copied().collect();
             for node in nodes {
-                if paths.open_portal(node, place, networks).is_none() {
+                if paths.open_portal(node, self.shelves[place].of_array, networks).is_none() {
                     self.logout(node, place);
                 }
             }
@@ -262,7 +260,7 @@ impl Storage {
     /// Power-cycles an array. Unsaved reservations are lost, and cached writes too unless the cache
     /// is non-volatile. Every node must log in again.
     pub fn power_cycle(&mut self, place: usize) {
-        if let Some(shelf) = self.shelves.get_mut(place) {
+        for shelf in self.shelves.iter_mut().filter(|it| it.of_array == place) {
             let keeps = shelf.keeps_cache;
             shelf.array.power_off(|_, _| match keeps {
                 true => scsi_target::Fate::Kept,

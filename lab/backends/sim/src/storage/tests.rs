@@ -51,7 +51,7 @@ fn storage(networks: Vec<NetworkId>) -> Bench {
         networks,
     };
     let mut storage = Storage::default();
-    storage.add_array(Array::new(config).unwrap(), [(DISK, Lun(0))]);
+    storage.add_array(0, Array::new(config).unwrap(), [(DISK, Lun(0))]);
     Bench {
         arrays: storage,
         paths: DiskPaths::new(vec![portals], [(DISK, 0)].into()),

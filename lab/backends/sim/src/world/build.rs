@@ -17,7 +17,7 @@ use lab_file::model::CacheLoss;
 use lab_plan::{Member, Plan};
 use node::Node;
 use scsi::Lun;
-use scsi_target::{Array, Config, UnitConfig};
+use scsi_target::{Array, Config, UNITS_MAX, UnitConfig};
 use volume::{RootReader, SharedFile, Step};
 
 use super::server::Server;
@@ -241,7 +241,7 @@ fn server(member: &Member, image: &[u8], options: Options, clocks: &mut Rng) -> 
 /// Gives a disk its partition table and an empty volume. A disk that is too small stays blank.
 fn lay_out(array: &mut Array, plan: &Plan, disk: &lab_plan::Disk) {
     for piece in volume_of(plan, disk) {
-        array.poke(Lun(disk.lun), piece.offset, &piece.bytes);
+        array.poke(lun_of(disk), piece.offset, &piece.bytes);
     }
 }
 
@@ -278,24 +278,26 @@ fn written_files(plan: &Plan, storage: &Storage) -> BTreeMap<DiskId, SharedFile>
 
 fn storage(plan: &Plan) -> Storage {
     let mut storage = Storage::default();
-    for (place, shelf) in plan.arrays.iter().enumerate() {
-        let here = || plan.disks.iter().filter(move |disk| disk.array == place);
-        let unit = |disk: &lab_plan::Disk| UnitConfig {
-            lun: Lun(disk.lun),
-            blocks: disk.blocks,
+    let mut targets: BTreeMap<(usize, usize), Vec<&lab_plan::Disk>> = BTreeMap::new();
+    for disk in &plan.disks {
+        let target = (disk.array, usize::from(disk.lun) / UNITS_MAX);
+        targets.entry(target).or_default().push(disk);
+    }
+    for ((place, _), here) in targets {
+        let unit = |disk: &&lab_plan::Disk| UnitConfig {
             block_bytes: disk.block_bytes,
             physical_exponent: disk.physical_exponent,
-            ..UnitConfig::disk(Lun(disk.lun), disk.blocks, format!("{place}-{}", disk.lun))
+            ..UnitConfig::disk(lun_of(disk), disk.blocks, format!("{place}-{}", disk.lun))
         };
+        let shelf = &plan.arrays[place];
         let config = Config {
             name: format!("iqn.2026-01.example.looksalive:{}", shelf.name),
             port_groups: vec![1],
-            units: here().map(unit).collect(),
+            units: here.iter().map(unit).collect(),
         };
         let mut array = Array::new(config).expect("the lab file's rules keep disks possible");
-        here().for_each(|disk| lay_out(&mut array, plan, disk));
-        let disks: Vec<(DiskId, Lun)> = here().map(|disk| (disk.id, Lun(disk.lun))).collect();
-        storage.add_array(array, disks);
+        here.iter().for_each(|disk| lay_out(&mut array, plan, disk));
+        storage.add_array(place, array, here.iter().map(|it| (it.id, lun_of(it))));
         if !shelf.reservations {
             storage.refuse_reservations();
         }
@@ -304,4 +306,9 @@ fn storage(plan: &Plan) -> Storage {
         }
     }
     storage
+}
+
+/// Returns the number of a disk on its target.
+fn lun_of(disk: &lab_plan::Disk) -> Lun {
+    Lun((usize::from(disk.lun) % UNITS_MAX) as u16)
 }

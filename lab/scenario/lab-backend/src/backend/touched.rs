@@ -5,12 +5,13 @@
 //! [`Backend::state_mut`](super::Backend::state_mut) touches all roles; only the frequent changes of
 //! single roles are told apart. Real processes report at any time, so there all roles always count.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use base::{DiskId, GroupId, ResourceId};
 use node::NodeSnapshot;
 
 use super::LabState;
+use crate::lookup::resources_by_disk;
 
 /// After this many entries all roles count as touched, which costs a reader no more than they do.
 const ENTRIES_MAX: usize = 16_384;
@@ -21,8 +22,8 @@ pub(super) struct Touched {
     epoch: u64,
     /// The roles that were touched since then, in order.
     roles: Vec<GroupId>,
-    /// The roles that have a resource of each disk, once that was needed in this epoch.
-    users: Option<BTreeMap<DiskId, Vec<GroupId>>>,
+    /// The resources of each disk, once that was needed in this epoch.
+    users: Option<BTreeMap<DiskId, Vec<ResourceId>>>,
 }
 
 /// How far a reader has followed the touched roles of a lab.
@@ -38,6 +39,14 @@ impl LabState {
         roles
             .get(read..)
             .filter(|_| last_epoch == *epoch && self.info.is_simulated)
+    }
+
+    /// Works like [`Self::touched_since`], but lists each role once, and all if any may have changed.
+    pub fn roles_to_check(&self, cursor: &mut TouchCursor) -> BTreeSet<GroupId> {
+        match self.touched_since(cursor) {
+            Some(touched) => touched.iter().copied().collect(),
+            None => self.plan.model.groups.keys().copied().collect(),
+        }
     }
 
     /// Notes that any role may have changed.
@@ -57,17 +66,12 @@ impl LabState {
 
     /// Notes that the reservation of a disk has another holder.
     pub fn touch_disk(&mut self, disk: DiskId) {
-        let users = self.touched.users.get_or_insert_with(|| {
-            let mut users: BTreeMap<DiskId, Vec<GroupId>> = BTreeMap::new();
-            for resource in self.plan.model.resources.values() {
-                if let Some(disk) = resource.parameters.disk() {
-                    users.entry(disk).or_default().push(resource.group);
-                }
-            }
-            users
-        });
-        for role in users.get(&disk).cloned().unwrap_or_default() {
-            self.touch_role(role);
+        let users = &mut self.touched.users;
+        let users = users.get_or_insert_with(|| resources_by_disk(&self.plan));
+        match users.get(&disk).cloned() {
+            Some(resources) => resources.into_iter().for_each(|it| self.touch_resource(it)),
+            // Readers that show disks find them through their roles.
+            None => self.touch_all(),
         }
     }
 

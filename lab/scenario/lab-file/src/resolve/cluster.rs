@@ -360,7 +360,8 @@ pub(crate) fn lun(
     }
     let array = lab.array(&name.array)?;
     let units = array.luns.iter().map(|unit| unit.name.clone());
-    let known = Names::of("logical unit", units).check(&name.lun, span, decoder);
+    let known = array.luns.iter().any(|unit| unit.name == name.lun)
+        || Names::of("logical unit", units).check(&name.lun, span, decoder);
     known.then(|| LunRef {
         array: name.array.clone(),
         lun: name.lun.clone(),

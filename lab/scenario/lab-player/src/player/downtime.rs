@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use admin_api::RoleDowntime;
 use base::{GroupId, Period, Timestamp};
-use lab_backend::backend::Backend;
+use lab_backend::backend::{Backend, TouchCursor};
 use lab_backend::serving;
 use lab_file::model::core::{AVAILABLE_STORAGE, CORE_GROUP};
 
@@ -36,6 +36,7 @@ pub struct Downtime {
     ended: Vec<RoleOutage>,
     /// The time and the backend's count of changes at the latest check.
     checked: (Timestamp, u64),
+    cursor: TouchCursor,
 }
 
 impl Downtime {
@@ -47,6 +48,7 @@ impl Downtime {
             down_since: BTreeMap::new(),
             ended: Vec::new(),
             checked: (Timestamp::ZERO, 0),
+            cursor: TouchCursor::default(),
         }
     }
 
@@ -111,12 +113,18 @@ impl Downtime {
                         && resources.all(|(_, it)| it.persistent_state != Some(false)))
             })
         };
-        self.served.retain(is_wanted);
-        let unwanted = self.down_since.keys().copied().filter(|it| !is_wanted(it));
-        for role in unwanted.collect::<Vec<_>>() {
-            self.end_outage(role, world);
-        }
-        for role in model.groups.keys().copied().filter(is_wanted) {
+        let roles = match world.touched_since(&mut self.cursor) {
+            Some(touched) => BTreeSet::from_iter(touched.iter().copied()),
+            None => {
+                self.served.retain(is_wanted);
+                let unwanted = self.down_since.keys().copied().filter(|it| !is_wanted(it));
+                for role in unwanted.collect::<Vec<_>>() {
+                    self.end_outage(role, world);
+                }
+                model.groups.keys().copied().collect()
+            }
+        };
+        for role in roles.into_iter().filter(is_wanted) {
             if serving::group(world, role).is_ok() {
                 self.served.insert(role);
                 self.end_outage(role, world);

@@ -14,7 +14,7 @@ mod routes;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use base::{NodeId, Timestamp};
+use base::{DiskId, NodeId, ResourceId, Timestamp};
 use lab_backend::log::{Entry, What, WorldEvent};
 use lab_plan::Plan;
 
@@ -107,6 +107,8 @@ struct Timers {
     begun: BTreeMap<Key, Begun>,
     next_due: Option<Timestamp>,
     ended: Vec<Wait>,
+    /// The resources of each disk, once a disk was challenged.
+    resources_by_disk: Option<BTreeMap<DiskId, Vec<ResourceId>>>,
 }
 
 impl Timers {

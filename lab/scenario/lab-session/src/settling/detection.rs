@@ -7,7 +7,6 @@ use base::{DiskId, EntryName, NodeId, NodeState, Notice, ResourceId, ResourceSta
 use lab_backend::backend::Backend;
 use lab_backend::log::{Entry, HoldEvent, What, WorldEvent};
 use lab_backend::machines::hang_policy;
-use lab_backend::observation::{has_failed, really_on};
 use lab_backend::serving::is_reported_online;
 use lab_environment::net::Rule;
 use lab_environment::products::ProductFault;
@@ -212,21 +211,6 @@ impl Sign {
     }
 }
 
-/// Returns whether a resource has stopped working while its node still has it online, and the
-/// health check that would notice may still come.
-pub(super) fn has_failure(world: &dyn Backend, failed_by: Timestamp) -> bool {
-    let mut snapshots = world.live().iter().filter_map(|it| world.snapshot(it));
-    snapshots.any(|snapshot| {
-        let online = snapshot.running.iter();
-        let mut online = online.filter(|(_, state)| **state == ResourceState::Online);
-        online.any(|(id, _)| {
-            let node = snapshot.node;
-            (has_failed(world, node, *id) || !really_on(world, *id).contains(node))
-                && world.now() < failed_by + node_time(world) + poll_time(world, *id)
-        })
-    })
-}
-
 /// Returns the longest interval between heartbeats.
 pub(super) fn heartbeat(world: &dyn Backend) -> Duration {
     let settings = &world.plan.settings;
@@ -356,7 +340,7 @@ fn session_time(world: &dyn Backend) -> Duration {
 }
 
 /// Returns how long a resource can go without its thorough health check.
-fn poll_time(world: &dyn Backend, resource: ResourceId) -> Duration {
+pub(super) fn poll_time(world: &dyn Backend, resource: ResourceId) -> Duration {
     let plan = &world.plan;
     let settings = plan.model.resources.get(&resource);
     let intervals = settings.map(|it| plan.model.intervals(it, &plan.defaults));

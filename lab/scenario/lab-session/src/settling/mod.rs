@@ -7,6 +7,7 @@
 
 mod decisions;
 mod detection;
+mod failures;
 mod formation;
 pub mod loss;
 mod returns;
@@ -23,6 +24,7 @@ use lab_file::model::VirtualDiskState;
 
 use decisions::Decisions;
 use detection::Detection;
+use failures::Failures;
 use formation::Formation;
 use returns::Returns;
 
@@ -71,6 +73,7 @@ pub(crate) struct Settling {
     /// The nodes whose cluster service was asked to stop and has not started since.
     stopped: NodeSet,
     detection: Detection,
+    failures: Failures,
     decisions: Decisions,
     returns: Returns,
     formation: Formation,
@@ -99,7 +102,7 @@ impl Settling {
         // resource.
         let is_undetected = undetected.is_some()
             || world.outside.products().has_waiting_guest()
-            || detection::has_failure(world, self.active_until);
+            || self.failures.is_any_pending(world, self.active_until);
         let timers = [
             undetected,
             self.detection.recurs_until(world),

@@ -16,7 +16,7 @@ pub(super) mod state;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use base::{ResourceId, ResourceState, SharedMap};
+use base::{DiskId, ResourceId, ResourceState, SharedMap};
 
 use super::Output;
 use super::groups::subnet::Networks;
@@ -31,6 +31,8 @@ use resource::Resource;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Resources {
     pub records: BTreeMap<ResourceId, Resource>,
+    /// The records whose place is a disk, by that disk.
+    pub on_disks: BTreeSet<(DiskId, ResourceId)>,
     /// The states of the resources, as they are published.
     pub running: SharedMap<ResourceId, ResourceState>,
     /// Whether `running` has to be published at the end of the call.

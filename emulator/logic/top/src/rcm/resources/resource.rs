@@ -280,7 +280,9 @@ impl Resources {
             timers: Timers::default(),
             armed: Timestamp::NEVER,
         };
-        self.records.insert(id, resource);
+        let place = Some(resource.place);
+        let before = self.records.insert(id, resource);
+        self.index_place(id, before.map(|it| it.place), place);
         turn.report.touch(id);
         self.publish_state(id);
     }
@@ -315,8 +317,9 @@ impl Resources {
             other => other,
         };
         let before = std::mem::replace(&mut resource.place, place);
+        self.index_place(id, Some(before), Some(place));
         if let Place::Host(host) = before
-            && before != resource.place
+            && before != place
         {
             self.close(turn, id, host);
         }
@@ -327,7 +330,18 @@ impl Resources {
         if let Some(mut resource) = self.records.remove(&id) {
             turn.deadlines
                 .arm(Due::Resource(id), &mut resource.armed, None);
+            self.index_place(id, Some(resource.place), None);
             self.publish_state(id);
+        }
+    }
+
+    /// Updates [`Self::on_disks`] after the place of a record has changed.
+    fn index_place(&mut self, id: ResourceId, before: Option<Place>, after: Option<Place>) {
+        if let Some(Place::Disk(disk)) = before {
+            self.on_disks.remove(&(disk, id));
+        }
+        if let Some(Place::Disk(disk)) = after {
+            self.on_disks.insert((disk, id));
         }
     }
 

@@ -230,6 +230,10 @@ impl Resources {
     }
 
     fn resource_at(&self, place: Place) -> Option<ResourceId> {
+        if let Place::Disk(disk) = place {
+            let (found, id) = self.on_disks.range((disk, ResourceId(0))..).next()?;
+            return (*found == disk).then_some(*id);
+        }
         self.records
             .iter()
             .find(|(_, resource)| resource.place == place)

@@ -8,7 +8,7 @@ use base::{
     VolumeState,
 };
 use lab_backend::log::{HoldEvent, WorldEvent};
-use lab_backend::lookup::disk_of;
+use lab_backend::lookup::resources_by_disk;
 use lab_environment::storage::ANSWER_DEADLINE;
 use lab_environment::{Fault, MachineFault};
 use lab_plan::Plan;
@@ -254,8 +254,9 @@ fn of_disks(timers: &mut Timers, node: NodeId, notice: &Notice, nodes: &Nodes, p
                 return;
             };
             cover_view(timers, node, span, nodes);
-            let resources = plan.model.resources.keys().copied();
-            for resource in resources.filter(|it| disk_of(plan, *it) == Some(disk)) {
+            let resources = &mut timers.resources_by_disk;
+            let resources = resources.get_or_insert_with(|| resources_by_disk(plan));
+            for resource in resources.get(&disk).cloned().unwrap_or_default() {
                 timers.cover(
                     (Some(node), Slot::Pending, Subject::Resource(resource)),
                     span,
