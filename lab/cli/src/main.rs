@@ -45,6 +45,9 @@ use missing::real;
 #[cfg(not(feature = "suite"))]
 use missing::{running, suite};
 
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 /// Test lab and conformance emulator for Windows-style failover clusters.
 #[derive(Debug, Parser)]
 #[command(

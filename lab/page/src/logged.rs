@@ -90,19 +90,22 @@ impl Logged {
     }
 
     /// Returns the groups whose logged owner the snapshots may not show yet.
-    pub(crate) fn moving(&self) -> impl Iterator<Item = GroupId> {
-        self.moves.keys().copied()
+    pub(crate) fn is_moving(&self, group: GroupId) -> bool {
+        self.moves.contains_key(&group)
     }
 
-    /// Applies the logged owners to an observation that has the [`Self::moving`] groups. Each is
-    /// forgotten once the observation shows it by itself.
+    /// Applies the logged owners to the groups of an observation. Each is forgotten once an
+    /// observation shows it by itself.
     pub(crate) fn complete_groups(&mut self, seen: &mut Observation) {
-        let (nodes, groups) = (&mut seen.nodes, &mut seen.groups);
-        self.moves.retain(|group, to| {
-            let is_member = nodes.get(to).is_some_and(|it| !it.view.is_empty());
-            let group = groups.get_mut(group).filter(|_| is_member);
-            group.is_some_and(|it| it.table_owner.replace(*to) != Some(*to))
-        });
+        for (id, group) in &mut seen.groups {
+            let Some(to) = self.moves.get(id).copied() else {
+                continue;
+            };
+            let is_member = seen.nodes.get(&to).is_some_and(|it| !it.view.is_empty());
+            if !is_member || group.table_owner.replace(to) == Some(to) {
+                self.moves.remove(id);
+            }
+        }
     }
 
     /// Applies the logged isolations and quarantines, and forgets them, in the same way.

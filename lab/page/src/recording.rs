@@ -172,22 +172,22 @@ pub struct Frame {
     /// time.
     #[serde(skip)]
     pub(crate) asks: bool,
+    /// Whether one of its events is a fault, and whether one is a fault or an action.
+    #[serde(skip)]
+    has_fault: bool,
+    #[serde(skip)]
+    has_step: bool,
 }
 
 impl Frame {
     /// Returns whether `next` is to be merged into this frame. A frame with a fault keeps its exact
     /// time.
     fn merges_with(&self, next: &Self, is_coarse: bool) -> bool {
-        let breaks = |frame: &Self| frame.events.iter().any(|it| it.fault.is_some());
         let grain = |frame: &Self| (frame.at / GRAIN_MILLIS).floor().to_bits();
-        let is_near = is_coarse && grain(self) == grain(next) && !breaks(self) && !breaks(next);
+        let is_near = is_coarse && grain(self) == grain(next) && !self.has_fault && !next.has_fault;
         // A fault or action starts at the same instant at which the expectation before it holds.
         // Keep the state in between as a separate frame.
-        let is_step = |it: &TimelineLine| {
-            it.fault.is_some() || it.told.iter().any(|told| told.topic == Topic::Order)
-        };
-        let acts = |frame: &Self| frame.events.iter().any(is_step);
-        let is_same = self.at.to_bits() == next.at.to_bits() && (acts(self) || !acts(next));
+        let is_same = self.at.to_bits() == next.at.to_bits() && (self.has_step || !next.has_step);
         !self.asks && (is_near || is_same)
     }
 
@@ -206,6 +206,8 @@ impl Frame {
     /// Merges the next frame into this one.
     pub(crate) fn extend(&mut self, next: Self) {
         (self.at, self.asks) = (next.at, next.asks);
+        self.has_fault |= next.has_fault;
+        self.has_step |= next.has_step;
         self.events.extend(next.events);
         self.changes.extend(next.changes);
         self.properties.extend(next.properties);
@@ -296,7 +298,11 @@ impl Recorder {
         let at = millis(world.now());
         let asks = !events.is_empty() && world.log.entries().last().is_some_and(is_question);
         let has_news = events.iter().any(|it| it.news.is_some());
+        let has_fault = events.iter().any(|it| it.fault.is_some());
+        let mut sentences = events.iter().filter_map(|it| it.told.as_ref());
         let frame = Frame {
+            has_fault,
+            has_step: has_fault || sentences.any(|it| it.topic == Topic::Order),
             at,
             events,
             changes,

@@ -1,7 +1,7 @@
 //! The scene (the state that the page draws at one moment), and its changes since the previous
 //! moment.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use base::{
@@ -238,14 +238,13 @@ impl Scenery {
     }
 
     /// Observes all nodes, and the groups and disks that may have changed.
-    fn observe(&mut self, world: &dyn Backend) -> Observation {
+    fn observe(&mut self, world: &dyn Backend, touched: &BTreeSet<GroupId>) -> Observation {
         let (observer, plan) = (Observer::of(world), &world.plan);
         let nodes = plan.all().iter().map(|it| (it, observer.node(it)));
         let mut nodes = nodes.collect();
         self.logged.complete_nodes(&mut nodes);
-        let touched = world.roles_to_check(&mut self.cursor);
-        let mut stale = self.inputs.stale_groups(world, &nodes, &touched);
-        stale.extend(self.logged.moving());
+        let mut stale = self.inputs.stale_groups(world, &nodes, touched);
+        stale.extend(touched.iter().filter(|it| self.logged.is_moving(**it)));
         stale.retain(|it| plan.model.groups.contains_key(it));
         let resources = stale.iter().flat_map(|it| plan.model.of_group(*it));
         let resources = resources.map(|(id, _)| (id, observer.resource(id)));
@@ -267,7 +266,9 @@ impl Scenery {
 
     /// Returns the changes in the world since the last call.
     pub(crate) fn look(&mut self, world: &dyn Backend) -> Changes {
-        let mut seen = self.observe(world);
+        let touched = world.roles_to_check(&mut self.cursor);
+        let is_all_touched = touched.len() == world.plan.model.groups.len();
+        let mut seen = self.observe(world, &touched);
         let lost = forget_lost_owners(world, &mut seen);
         self.logged.complete_groups(&mut seen);
         let names = &world.plan.names;
@@ -301,7 +302,8 @@ impl Scenery {
             let settings = known.map_or_else(|| Settings::read(&member.hive), |(_, it)| it);
             self.settings = Some((Arc::clone(&member.hive), settings));
         }
-        let cluster = Configuration::of(world, self.settings.as_ref().map(|it| &it.1));
+        let before = self.cluster.as_ref().filter(|_| !is_all_touched);
+        let cluster = Configuration::of(world, self.settings.as_ref().map(|it| &it.1), before);
         let cluster = Some(cluster).filter(|it| self.cluster.as_ref() != Some(it));
         if cluster.is_some() {
             self.cluster.clone_from(&cluster);

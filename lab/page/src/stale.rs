@@ -86,7 +86,11 @@ impl Inputs {
         for (id, settings) in groups.iter().flat_map(|it| model.of_group(*it)) {
             let nodes = really_on(world, id);
             let failed = nodes.iter().filter(|node| has_failed(world, *node, id));
-            let state = (nodes, failed.collect(), products.guest(id).map(Guest::state));
+            let state = (
+                nodes,
+                failed.collect(),
+                products.guest(id).map(Guest::state),
+            );
             // The scene of an availability group also has the state of each replica.
             if self.outside.insert(id, state) != Some(state)
                 || products.availability_group(id).is_some()

@@ -137,7 +137,12 @@ pub(crate) struct Configuration {
 
 impl Configuration {
     /// `settings` are those of the cluster database, once a cluster has formed.
-    pub(crate) fn of(world: &dyn Backend, settings: Option<&settings::Settings>) -> Self {
+    /// `before` is the configuration at the last look, if no path can have changed since.
+    pub(crate) fn of(
+        world: &dyn Backend,
+        settings: Option<&settings::Settings>,
+        before: Option<&Self>,
+    ) -> Self {
         let (plan, authority) = (&world.plan, authority(world));
         let state = |(id, name): (NetworkId, &String)| {
             let state = authority?.networks.get(&id).copied();
@@ -156,7 +161,7 @@ impl Configuration {
             witness: current_witness(plan),
             disk_only: settings.model == QuorumModel::DiskOnly,
             networks: networks.filter_map(state).collect(),
-            pathless: pathless(world),
+            pathless: before.map_or_else(|| pathless(world), |it| it.pathless.clone()),
             copies: crate::replicated::copies(world),
         }
     }

@@ -189,7 +189,7 @@ impl Array {
 
     /// Returns the iSCSI name of the initiator that holds either kind of reservation on a unit.
     pub fn holder(&self, lun: Lun) -> Option<&str> {
-        self.target.holders().find(|(it, _)| *it == lun)?.1
+        self.target.holder(lun)
     }
 
     /// Returns a unit's registrations and reservation, which are empty if the unit does not exist.

@@ -428,15 +428,19 @@ impl<S: Store> Target<S> {
     /// Iterates over the units with the iSCSI name of each one's holder, by either kind of
     /// reservation. If all registrants are holders, the first registrant is named.
     pub fn holders(&self) -> impl Iterator<Item = (Lun, Option<&str>)> {
-        self.units.iter().flatten().map(|unit| {
-            let state = &unit.reservations;
-            let mut registered = state.registrations.iter().map(|it| it.nexus);
-            let holder = unit
-                .reserved
-                .or_else(|| registered.find(|it| state.is_holder(*it)));
-            let name = holder.map(|nexus| self.nexuses.get(nexus).initiator.name.as_str());
-            (unit.config.lun, name)
-        })
+        let luns = self.units.iter().flatten().map(|unit| unit.config.lun);
+        luns.map(|lun| (lun, self.holder(lun)))
+    }
+
+    /// Returns the holder of one unit, as [`Self::holders`] names it.
+    pub fn holder(&self, lun: Lun) -> Option<&str> {
+        let unit = self.unit(Some(lun))?;
+        let state = &unit.reservations;
+        let mut registered = state.registrations.iter().map(|it| it.nexus);
+        let holder = unit
+            .reserved
+            .or_else(|| registered.find(|it| state.is_holder(*it)))?;
+        Some(self.nexuses.get(holder).initiator.name.as_str())
     }
 
     /// Returns the initiator port of a nexus.

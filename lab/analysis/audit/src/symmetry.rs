@@ -230,10 +230,7 @@ fn named_nodes(baseline: &Baseline, snapshot: &Snapshot) -> Vec<String> {
 }
 
 /// Returns the groups of each node, sorted by shape.
-fn groups_by_owner(
-    baseline: &Baseline,
-    snapshot: &Snapshot,
-) -> BTreeMap<String, Vec<Owned>> {
+fn groups_by_owner(baseline: &Baseline, snapshot: &Snapshot) -> BTreeMap<String, Vec<Owned>> {
     let session = baseline.session();
     let (plan, observer) = (&session.world().plan, session.observer());
     let listed: BTreeMap<&String, _> = snapshot
@@ -311,12 +308,17 @@ fn without_names(it: &ResourceSettings, world: &World) -> Option<String> {
             let service = it.parameters.service();
             let values = hosted.values.iter().filter(|it| Some(&*it.1) != service);
             let machines = plan.members.iter().map(|it| &it.machine);
-            let installed = machines.map(|it| service.is_some_and(|name| it.services.contains_key(name)));
+            let installed =
+                machines.map(|it| service.is_some_and(|name| it.services.contains_key(name)));
             format!("{:?}", (Vec::from_iter(values), Vec::from_iter(installed)))
         }
         _ => return None,
     };
-    Some(format!("{} {:?} {particulars}", it.type_name(), it.possible_owners))
+    Some(format!(
+        "{} {:?} {particulars}",
+        it.type_name(),
+        it.possible_owners
+    ))
 }
 
 /// Returns a key of the policies of a group and its resources; `None` if `describe` has no key for

@@ -25,9 +25,9 @@ mod states;
 pub mod status;
 mod value;
 
-pub use limits::OBJECT_NAME_BYTES_MAX;
 pub use advice::{Advice, advice};
 pub use health::{Defect, DefectKind, UNREACHABLE_FROM, defects};
+pub use limits::OBJECT_NAME_BYTES_MAX;
 pub use operation::{
     FaultDomain, FaultDomainKind, Kind, MigrationType, ObjectRef, Operation, StartOption, Witness,
 };

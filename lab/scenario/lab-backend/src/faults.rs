@@ -116,7 +116,7 @@ pub fn switch_on(lab: &mut dyn Backend, node: NodeId) {
 
 /// Heals the faults that last until this resource is restarted.
 pub fn on_restart(lab: &mut dyn Backend, resource: ResourceId) {
-    let active = &mut lab.state_mut().faults.until_restart;
+    let active = &mut lab.untouched_state_mut().faults.until_restart;
     for (id, _) in active
         .extract_if(.., |it| it.1 == resource)
         .collect::<Vec<_>>()

@@ -2,7 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use base::{DiskId, EntryResult, GroupId, HaltReason, NodeId, Notice, SharedMap, StateChangeCause, Timestamp};
+use base::{
+    DiskId, EntryResult, GroupId, HaltReason, NodeId, Notice, SharedMap, StateChangeCause,
+    Timestamp,
+};
 use lab_environment::{Fault, FaultId};
 use lab_file::model::HoldTimer;
 use top::api::AdminCommand;

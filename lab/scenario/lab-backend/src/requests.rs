@@ -22,7 +22,7 @@ pub fn call(lab: &mut dyn Backend, node: NodeId, command: AdminCommand) -> Reque
         command: command.clone(),
         reply: None,
     };
-    let state = lab.state_mut();
+    let state = lab.untouched_state_mut();
     state.requests += 1;
     let request = RequestId(state.requests);
     state.asked.insert(request, asked);
@@ -38,6 +38,6 @@ pub fn forget(lab: &mut dyn Backend, request: RequestId) {
             it.reply.is_some() && matches!(it.command, AdminCommand::Describe { .. })
         })
     {
-        lab.state_mut().asked.remove(&request);
+        lab.untouched_state_mut().asked.remove(&request);
     }
 }

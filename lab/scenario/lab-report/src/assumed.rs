@@ -41,7 +41,9 @@ impl Starts {
                 What::Notice(
                     _,
                     Notice::ResourceState { resource, .. } | Notice::OfProduct { resource, .. },
-                ) if let Some(settings) = plan.model.resources.get(resource) => Some(settings.group),
+                ) if let Some(settings) = plan.model.resources.get(resource) => {
+                    Some(settings.group)
+                }
                 _ => continue,
             };
             self.count += 1;

@@ -15,4 +15,3 @@ pub mod state_dump;
 pub mod statistics;
 pub mod story;
 pub mod summary;
-

@@ -32,7 +32,9 @@ mod work;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use base::{Deadlines, SharedMap, DiskFence, DiskId, Incarnation, IoId, Manager, NodeId, Outbox, Timestamp};
+use base::{
+    Deadlines, DiskFence, DiskId, Incarnation, IoId, Manager, NodeId, Outbox, SharedMap, Timestamp,
+};
 use scsi::ReservationKey;
 
 pub use messages::{

@@ -35,8 +35,8 @@ use wire::Codec;
 pub use hive::{Hive, HiveChange, Value};
 pub use replica::{Checkpoint, is_behind, promise};
 
-pub use values::Values;
 pub use messages::{Change, Input, Output, Snapshot, Update};
+pub use values::Values;
 pub use witness::{witness_garbage, witness_tag};
 
 use crate::Context;

@@ -376,7 +376,8 @@ impl<'a> Trial<'a> {
                     );
                     downtime.total += now.since(since);
                     downtime.assumed +=
-                        self.starts.assumed_part(&world.log, &world.plan, *id, since..now);
+                        self.starts
+                            .assumed_part(&world.log, &world.plan, *id, since..now);
                     let stale = role.names.iter().filter_map(|it| it.stale_for(world));
                     downtime.cached = stale.max().unwrap_or_default();
                     self.down.remove(id);

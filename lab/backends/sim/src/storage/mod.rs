@@ -79,7 +79,12 @@ pub struct Storage {
 
 impl Storage {
     /// Adds a target to the array with the index `of_array`. Its disks are numbered by the caller.
-    pub fn add_array(&mut self, of_array: usize, array: Array, disks: impl IntoIterator<Item = (DiskId, Lun)>) {
+    pub fn add_array(
+        &mut self,
+        of_array: usize,
+        array: Array,
+        disks: impl IntoIterator<Item = (DiskId, Lun)>,
+    ) {
         let place = self.shelves.len();
         self.disks
             .extend(disks.into_iter().map(|(disk, lun)| (disk, (place, lun))));
@@ -111,13 +116,15 @@ impl Storage {
         self.disks.keys().copied()
     }
 
-
     /// Ends the sessions of nodes that have lost their path.
     pub fn drop_sessions(&mut self, paths: &DiskPaths, networks: &Networks) {
         for place in 0..self.shelves.len() {
             let nodes: Vec<NodeId> = self.shelves[place].sessions.keys().copied().collect();
             for node in nodes {
-                if paths.open_portal(node, self.shelves[place].of_array, networks).is_none() {
+                if paths
+                    .open_portal(node, self.shelves[place].of_array, networks)
+                    .is_none()
+                {
                     self.logout(node, place);
                 }
             }

@@ -113,7 +113,9 @@ impl Displaced {
 
 /// Returns a node's loss of a disk; `None` if it does not believe that it holds the disk.
 fn loss(scene: &Scene<'_>, (node, disk): (NodeId, DiskId)) -> Option<Loss> {
-    let snapshot = scene.snapshot(node).filter(|it| it.disks.contains_key(&disk))?;
+    let snapshot = scene
+        .snapshot(node)
+        .filter(|it| it.disks.contains_key(&disk))?;
     let is_witness = Settings::read(&snapshot.hive).witness == Witness::Disk(disk);
     let view = snapshot.view.filter(|_| is_witness);
     Some(Loss {

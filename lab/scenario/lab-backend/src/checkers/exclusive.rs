@@ -169,7 +169,11 @@ struct Rules {
 
 impl Rules {
     /// Returns the excuse of overlaps that are [`Alike`], if they are sure to have the same.
-    fn common_excuse<K: Ord>(&self, scene: &Scene<'_>, all: &BTreeMap<K, Shared>) -> Option<Excuse> {
+    fn common_excuse<K: Ord>(
+        &self,
+        scene: &Scene<'_>,
+        all: &BTreeMap<K, Shared>,
+    ) -> Option<Excuse> {
         let (_, first) = all.first_key_value()?;
         let excuse = self.reason(scene, first)?;
         let is_about_nodes = matches!(excuse, (_, None));

@@ -185,7 +185,9 @@ mod tests {
         overlaps.update(("one", Timestamp(1)), &exempt(Reason::Paused), |_| {
             Vec::new()
         });
-        overlaps.update(("other", Timestamp(2)), &Exemptions::default(), |_| Vec::new());
+        overlaps.update(("other", Timestamp(2)), &Exemptions::default(), |_| {
+            Vec::new()
+        });
         overlaps.update(("one", Timestamp(3)), &exempt(Reason::Paused), |_| {
             Vec::new()
         });

@@ -54,7 +54,8 @@ impl Session {
         let is_declared = plan.machines().any(|it| it.services.contains_key(&service));
         if self.world.info.is_simulated && is_first && !is_declared && !service.is_empty() {
             for member in &mut self.world.state_mut().plan.members {
-                std::sync::Arc::make_mut(&mut member.machine.modelled_services).insert(service.clone());
+                std::sync::Arc::make_mut(&mut member.machine.modelled_services)
+                    .insert(service.clone());
             }
         }
     }

@@ -34,7 +34,7 @@ pub(crate) struct Groups {
     /// system resources. Nearly always empty.
     pub contended: BTreeSet<GroupId>,
     /// The groups that others start after, or that have a shared volume.
-    providers: BTreeSet<GroupId>,
+    pub providers: BTreeSet<GroupId>,
     /// Whether the view is open (agreed on, and with quorum), so that this node may decide and
     /// propose updates.
     pub open: bool,

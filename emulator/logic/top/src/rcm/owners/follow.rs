@@ -22,11 +22,14 @@ const RECHECK: Duration = Duration::from_secs(1);
 impl Groups {
     /// Starts the delay for the guests of a volume's group that is about to go to another site.
     pub(super) fn note_move_of_volume(&mut self, turn: &mut Turn<'_, '_>, of: GroupId, to: NodeId) {
+        if !self.providers.contains(&of) {
+            return;
+        }
         let has_sites = turn.middle().settings.generation.has(Feature::Sites);
         let is_far = |from| has_sites && !site_of(turn, to).contains(from);
         let mut resources = turn.model.of_group(of);
-        if !self.ownership.owner(of).is_some_and(is_far)
-            || !resources.any(|(_, it)| it.parameters.shared_disk().is_some())
+        if !resources.any(|(_, it)| it.parameters.shared_disk().is_some())
+            || !self.ownership.owner(of).is_some_and(is_far)
         {
             return;
         }
