@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schemas/lab-1.schema.json
 #
 # What the event log says when a DNS server rejects all updates, or only some. The name is online
-# all the same. docs/network-names.md says which of the numbers are inferred.
+# all the same. docs/domain.md says which of the numbers are inferred.
 lab: 6
 name: dns-events
 about:

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schemas/lab-1.schema.json
 #
 # What the event log says when a network name cannot keep its computer object or its DNS records in
-# order. None of these stops a name that is online. docs/network-names.md says which of the numbers
+# order. None of these stops a name that is online. docs/domain.md says which of the numbers
 # are inferred.
 lab: 6
 name: name-events

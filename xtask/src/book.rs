@@ -47,7 +47,7 @@ pub(crate) fn make(folder: &Path) -> Result<()> {
     }
     for entry in fs::read_dir(tree::root().join("docs"))? {
         let entry = entry?;
-        if entry.path().extension().is_some_and(|it| it == "png") {
+        if entry.file_name().to_str().is_some_and(is_picture) {
             fs::copy(entry.path(), copy.join("src").join(entry.file_name()))?;
         }
     }
@@ -61,9 +61,13 @@ pub(crate) fn make(folder: &Path) -> Result<()> {
     built.context("`scripts/install-tools mdbook` installs mdBook")
 }
 
+fn is_picture(path: &str) -> bool {
+    path.ends_with(".png") || path.ends_with(".svg")
+}
+
 /// Returns the path in the book of a file of the repository, if the book has it.
 fn page_of(path: &str) -> Option<&str> {
-    let is_page = path.ends_with(".md") || path.ends_with(".png");
+    let is_page = path.ends_with(".md") || is_picture(path);
     match path.strip_prefix("docs/").filter(|_| is_page) {
         // mdBook renames this page, but not the links to it.
         Some("README.md") => Some("index.md"),

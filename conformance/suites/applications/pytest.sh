@@ -1,5 +1,5 @@
 #!/bin/sh
-# The pytest example of docs/test-suites.md passes, fails when its expectation is false, and leaves
+# The pytest example of docs/api.md passes, fails when its expectation is false, and leaves
 # no lab behind either way.
 #
 #   conformance/suites/applications/pytest.sh PROGRAM

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Follows docs/many-machines.md on a Kubernetes of its own, or measures what spreading costs.
+# Follows docs/guides/conformance.md on a Kubernetes of its own, or measures what spreading costs.
 #
 #   conformance/suites/kubernetes/kubernetes.sh [PROGRAM [SEEDS]]
 #

@@ -84,7 +84,7 @@ fn list() -> anyhow::Result<Exit> {
         output::print(&format!("{title:<45} {level:<13} {}\n", card.name))?;
     }
     output::print(
-        "\n`looksalive open` shows them on a page, `looksalive lessons ask 1` asks here.\n",
+        "\n`looksalive open` shows them in the console, `looksalive lessons ask 1` asks here.\n",
     )?;
     output::print("\nTickets, for `looksalive open NAME` or `looksalive up NAME`:\n\n")?;
     for lab in page::shipped::labs(&page::shipped::TICKETS) {

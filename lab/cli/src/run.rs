@@ -76,7 +76,7 @@ pub(crate) struct Run {
     /// Output format
     #[arg(long, value_enum)]
     format: Option<VerdictFormat>,
-    /// Ask the questions of the lab before their steps are played, and keep score; answers are read
+    /// Ask the questions of the lab before their steps are run, and keep score; answers are read
     /// from standard input, one a line
     #[arg(long, conflicts_with = "format")]
     ask: bool,

@@ -12,7 +12,7 @@ import { Table, Verdict, html, linked } from "./ui.mjs";
 const LOST_HEAD = ["Client", "Numbers", "#Acknowledged from, s", "#Until, s", "Lost by"];
 /** Ranges of lost writes at the top of the page; the report has all. */
 const LOST_AT_TOP = 3;
-const PHASES = ["detection", "regroup", "quorum", "placement", "arbitration", "emulator-wait", "online"];
+const PHASES = ["detection", "regroup", "quorum", "placement", "arbitration", "emulator-wait", "online", "ready"];
 
 /** @param {number} [millis] */
 const number = (millis) => (millis === undefined ? "never" : (millis / 1000).toFixed(3));

@@ -1,6 +1,6 @@
 //! Measures the share of generated defects that the cases for real clusters find. Each defect is a
 //! simulated cluster of three nodes that uses another value of one property than it reports: twice
-//! or half a time, or a number off by one. docs/testing-clusters.md has the result.
+//! or half a time, or a number off by one. docs/measured.md has the result.
 
 use conformance::{Selection, Verdict, run_case};
 

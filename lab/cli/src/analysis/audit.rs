@@ -19,7 +19,7 @@ use crate::terminal::format::Format;
 use crate::terminal::output;
 use crate::terminal::progress::{during, with_progress};
 
-/// Play every failure on a copy of a cluster: what takes it down, and what fixes it
+/// Simulate each failure on a copy of a cluster: what takes it down, and the fix
 ///
 /// Takes what `import` does, or one lab file. Exits with 1 if the loss of one node or of the
 /// witness leaves a role down or a setting is an error, with 2 if the input does not allow that
@@ -44,7 +44,7 @@ pub(crate) struct Audit {
     #[arg(long, value_name = "FILE")]
     accept: Option<PathBuf>,
 
-    /// Assume no defaults: play the worst value of every fact that the listings lack
+    /// Assume no defaults: simulate the worst value of every fact that the listings lack
     #[arg(long)]
     strict: bool,
 
@@ -56,7 +56,7 @@ pub(crate) struct Audit {
     #[arg(long, value_name = "NAME")]
     array_at: Option<String>,
 
-    /// Play each failure, also where one of a node that is alike was played
+    /// Simulate each failure, also those of nodes and roles that are alike
     #[arg(long)]
     exhaustive: bool,
 

@@ -54,7 +54,7 @@ pub(crate) struct Why {
     #[arg(long, value_enum, value_name = "ORDER")]
     dates: Option<DateOrder>,
 
-    /// Play neither the incidents nor the way back in the simulator
+    /// Simulate neither the incidents nor the steps of recovery
     #[arg(long)]
     no_replay: bool,
 

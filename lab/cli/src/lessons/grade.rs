@@ -26,7 +26,7 @@ use crate::{check, run};
 #[derive(Debug, Args)]
 #[command(mut_arg("assignments", |it| it.requires("files")))]
 pub(super) struct Grade {
-    /// Files that students saved from the page, or CSV with the columns name, lesson, question and
+    /// Files that students saved from the console, or CSV with the columns name, lesson, question and
     /// given
     #[arg(required = true, value_name = "FILES")]
     answers: Vec<PathBuf>,

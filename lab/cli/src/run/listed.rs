@@ -32,7 +32,7 @@ fn text(labs: &[Lab]) -> String {
     format!(
         "Built-in labs, easy ones first:\n\n{rows}\n\
          With real servers, on Linux:\n\n{applications}\n\
-         looksalive run NAME               plays one\n\
+         looksalive run NAME               runs one\n\
          looksalive new MINE --from NAME   writes it to a file of your own\n"
     )
 }

@@ -38,7 +38,7 @@ pub(super) fn render(run: &RunReport, colour: bool) -> String {
     let skipped = super::text::skipped(run);
     let _ = writeln!(text, "verdict: {verdict} after {took:.1} s{skipped}");
     text.push_str(
-        "More: --timeline shows every line, `looksalive open LAB` a page to try things on.\n",
+        "More: --timeline shows every line, `looksalive open LAB` opens the console.\n",
     );
     text
 }

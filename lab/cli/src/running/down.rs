@@ -94,7 +94,7 @@ fn take_all_down() -> Exit {
         let name = &lab.name;
         if !lab.answers && !kept::is_stopped(&lab) {
             let why = if lab.is_running {
-                "it is starting, stopping, or played by `run`"
+                "it is starting, stopping, or in use by `run`"
             } else {
                 "it is dead; `looksalive gc` removes it"
             };

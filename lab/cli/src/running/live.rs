@@ -87,7 +87,7 @@ fn request_of(step: &str) -> anyhow::Result<Request> {
         [verb] if STEP_KEYS.contains(verb) => Ok(Request::Step {
             step: step.to_owned(),
         }),
-        _ => bail!("this action is not available in the page; use `looksalive cluster`"),
+        _ => bail!("this action is not available in the console; use `looksalive cluster`"),
     }
 }
 

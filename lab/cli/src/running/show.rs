@@ -121,7 +121,7 @@ fn line(listed: &Listed) -> String {
             format!("{uid}  {lab}  dead; `looksalive gc` clears it away\n")
         }
         Listed::Silent { lab, uid, .. } => {
-            format!("{uid}  {lab}  starting, stopping, or played by `run`\n")
+            format!("{uid}  {lab}  starting, stopping, or in use by `run`\n")
         }
     }
 }

@@ -42,7 +42,7 @@ pub(crate) struct Up {
     #[arg(long, value_name = "TIME", requires = "wait")]
     #[arg(default_value = "2m", value_parser = units::duration)]
     pub(crate) timeout: Duration,
-    /// Also play the step `as-listed` of an imported lab, which leads to the listed state
+    /// Also run the step `as-listed` of an imported lab, which leads to the listed state
     #[arg(long)]
     pub(crate) as_listed: bool,
     /// Where the lab runs; overrides the lab file

@@ -232,7 +232,7 @@ fn finding_line(it: &Finding) -> String {
     match &it.missing {
         None => format!("{:<36} ok\n", it.needs),
         Some(why) => format!(
-            "{:<36} missing: {why}\n{:<36} to fix it: {}\n",
+            "{:<36} missing: {why}\n{:<36} fix it with: {}\n",
             it.needs, "", it.remedy
         ),
     }

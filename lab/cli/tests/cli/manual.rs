@@ -75,6 +75,33 @@ fn first_missing<'a>(shown: &'a str, printed: &str) -> Option<&'a str> {
     })
 }
 
+/// Returns the exit code that belongs to the output of an example.
+fn exit_code(shown: &str) -> i32 {
+    let signs = [
+        ("verdict: passed", 0),
+        ("verdict: failed", 1),
+        ("verdict: inconclusive", 2),
+        ("error:", 64),
+        ("failed", 1),
+    ];
+    let mut shown = signs.iter().filter(|(sign, _)| shown.contains(sign));
+    shown.next().map_or(0, |(_, code)| *code)
+}
+
+/// Compares the drawing that a command has made with the one that its page shows. `UPDATE_GOLDEN=1`
+/// replaces the latter.
+fn compare_drawing(line: &str, folder: &Path, (page, source): (&Path, &str)) {
+    let mut words = line.split(' ').skip_while(|it| *it != "--svg");
+    let name = words.nth(1);
+    if let Some(name) = name.filter(|it| source.contains(&format!("]({it})"))) {
+        let (drawn, shown) = (fs::read(folder.join(name)).unwrap(), page.with_file_name(name));
+        if std::env::var_os("UPDATE_GOLDEN").is_some() {
+            fs::write(&shown, &drawn).unwrap();
+        }
+        assert!(fs::read(&shown).unwrap() == drawn, "{name} is outdated");
+    }
+}
+
 /// Writes a block to its file. A `diff` has one hunk, and changes the file.
 fn save(path: &Path, language: &str, text: &str) {
     let without = |mark| {
@@ -106,6 +133,7 @@ fn whole_labs_pass_and_commands_print_what_is_shown() {
     let (mut labs, mut commands) = (0, 0);
     for (page, blocks) in pages() {
         let folder = tempfile::tempdir().unwrap();
+        let source = fs::read_to_string(&page).unwrap();
         for (language, text) in blocks {
             if let Some((language, name)) = language.split_once(' ') {
                 save(&folder.path().join(name), language, &text);
@@ -118,8 +146,12 @@ fn whole_labs_pass_and_commands_print_what_is_shown() {
             let name = text.lines().find_map(|it| it.strip_prefix("name: "));
             if let Some(name) = name.filter(|_| is_lab) {
                 fs::write(folder.path().join(format!("{name}.lab.yaml")), &text).unwrap();
-                let (code, printed) = looksalive(&["run", name], folder.path());
-                assert_eq!(code, Some(0), "{}: {printed}", page.display());
+                // An example that runs the lab says how it ends.
+                let is_shown = |end| source.contains(&format!("> looksalive run {name}{end}"));
+                if !is_shown(' ') && !is_shown('\n') {
+                    let (code, printed) = looksalive(&["run", name], folder.path());
+                    assert_eq!(code, Some(0), "{}: {printed}", page.display());
+                }
                 labs += 1;
             }
             let examples = text
@@ -128,18 +160,19 @@ fn whole_labs_pass_and_commands_print_what_is_shown() {
                 .filter(|_| language == "console");
             for (line, shown) in examples.filter_map(|it| it.split_once('\n')) {
                 let (code, printed) = looksalive(&Vec::from_iter(line.split(' ')), folder.path());
-                let wanted = (Some(shown.contains("failed").into()), None);
+                let wanted = (Some(exit_code(shown)), None);
                 assert_eq!(
                     (code, first_missing(shown, &printed)),
                     wanted,
                     "{line}: {printed}"
                 );
+                compare_drawing(line, folder.path(), (&page, &source));
                 commands += 1;
             }
         }
     }
     assert!(
-        labs >= 4 && commands >= 9,
+        labs >= 25 && commands >= 40,
         "{labs} labs, {commands} commands"
     );
 }

@@ -111,6 +111,11 @@ fn labs_of_1d8f1182() {
 }
 
 #[test]
+fn labs_of_0_3_0() {
+    labs_end_as_they_did("0.3.0", 80);
+}
+
+#[test]
 fn fix_keeps_the_encoding_and_spares_a_part_that_another_lab_needs_as_it_is() {
     let folder = tempfile::tempdir().unwrap();
     let path = |name: &str| folder.path().join(name);

@@ -242,7 +242,7 @@ impl Session {
 
     /// Records the owners that `changed` and `unchanged` compare with until the first fault.
     pub fn mark_start(&mut self) {
-        self.mark.owners = self.owners();
+        self.mark_mut().owners = self.owners();
     }
 
     fn owners(&self) -> BTreeMap<GroupId, NodeId> {
@@ -429,9 +429,9 @@ impl Session {
     /// together share a mark.
     fn set_mark(&mut self) {
         if std::mem::replace(&mut self.is_mark_current, true) {
-            return self.mark.moved_from.clear();
+            return self.mark_mut().moved_from.clear();
         }
-        self.mark = Mark {
+        *self.mark_mut() = Mark {
             at: self.world.now(),
             entry: self.world.log.entries().len(),
             owners: self.owners(),
@@ -439,12 +439,18 @@ impl Session {
         };
     }
 
+    /// Returns the mark for a change, after which claims about any role may have another value.
+    fn mark_mut(&mut self) -> &mut Mark {
+        self.world.untouched_state_mut().touch_all();
+        &mut self.mark
+    }
+
     /// Records the owner of a group, because a step moves it.
     fn mark_move(&mut self, group: &str) {
         if let Ok(group) = self.group(group)
             && let Some(owner) = self.observer().group(group).owner()
         {
-            self.mark.moved_from.insert(group, owner);
+            self.mark_mut().moved_from.insert(group, owner);
         }
     }
 }

@@ -348,3 +348,33 @@ fn failures_of_nodes_that_are_alike_are_played_once_and_end_as_if_each_was() {
         );
     }
 }
+
+#[test]
+fn of_many_similar_roles_some_fail_for_all_and_an_odd_one_for_itself() {
+    let role = |(name, number, policy)| {
+        format!(
+            "    {name}: {{ resources: {{ ip: {{ type: ip-address, address: 10.1.0.{number} }}, \
+             app: {{ type: generic-service, service: {name}, depends: ip{policy} }} }} }}\n"
+        )
+    };
+    let similar = (101..=130).map(|number| (format!("r{number}"), number, ""));
+    let odd = ("odd".to_owned(), 131, ", RestartAction: 0");
+    let roles: String = similar.chain([odd]).map(role).collect();
+    let text = format!(
+        "lab: 6\nname: similar\nnetworks: {{ lan: {{ subnet: 10.1.0.0/24 }} }}\n\
+         nodes: {{ \"n[1-3]\": {{ networks: [lan] }} }}\ncluster:\n  name: CLU1\n  \
+         address: 10.1.0.100\n  roles:\n{roles}"
+    );
+    let subject = audit::Subject::of_lab(&lab(&text)).unwrap();
+    let audit = audit::Audit::of(&subject, &Options::default(), &|_, _, _| {});
+    let report = audit.unwrap().report;
+    let failures = report.failures.iter();
+    let failures = Vec::from_iter(failures.filter(|it| it.kind == audit::FailureKind::Resource));
+    assert_eq!(failures.len(), 31);
+    assert!(failures.iter().filter(|it| it.played).count() <= 16 + 3 + 1);
+    for failure in failures {
+        let role = failure.failure.split(' ').nth(4).unwrap();
+        assert_eq!(failure.does_harm(), role == "odd", "{failure:?}");
+        assert!(role == "odd" || failure.outages.keys().eq([role]), "{failure:?}");
+    }
+}

@@ -12,4 +12,5 @@ mod regressions;
 mod scenarios;
 mod sweep;
 mod topologies;
+mod touched;
 mod words;

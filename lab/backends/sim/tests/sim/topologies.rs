@@ -8,7 +8,7 @@ use lab_file::model::{BackendKind, Lab};
 use lab_report::report::{RunReport, Verdict};
 use sim::Options;
 
-fn labs(folder: &str) -> Vec<PathBuf> {
+pub(crate) fn labs(folder: &str) -> Vec<PathBuf> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("../../..")
         .join(folder);
@@ -21,7 +21,7 @@ fn labs(folder: &str) -> Vec<PathBuf> {
     labs
 }
 
-fn lab(path: &Path) -> Lab {
+pub(crate) fn lab(path: &Path) -> Lab {
     let checked = lab_file::check_path(path).unwrap();
     checked.lab.unwrap_or_else(|| panic!("{}", path.display()))
 }

@@ -53,7 +53,7 @@ fn simulate(plan: &str) -> Result<RunReport, String> {
     match is_in_time {
         true => Ok(report),
         false => {
-            Err("that takes long for this cluster; `looksalive run` plays all of it".to_owned())
+            Err("that takes long for this cluster; `looksalive run` simulates all of it".to_owned())
         }
     }
 }

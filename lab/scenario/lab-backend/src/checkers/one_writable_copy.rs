@@ -16,7 +16,7 @@ impl Checker for OneWritableCopy {
     }
 
     fn clause(&self) -> &'static str {
-        "docs/replicated-disks.md"
+        "docs/models.md"
     }
 
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {

@@ -3,7 +3,7 @@
 //! Facts: MS-CMRP (CHECK_AD_STATE), reference sections 2 and 9 (checks of computer objects from
 //! 2016 on, events 1683 to 1688). No finding fails the resource. The events about computer objects
 //! come in pairs, one for a virtual server and one for the cluster's own name; which is which is
-//! inferred in `docs/network-names.md`.
+//! inferred in `docs/domain.md`.
 
 use base::Feature;
 use directory::computer::status;

@@ -29,7 +29,7 @@ record! {
         optional options: Vec<At<AnyScalar>>,
         /// Something to think of, shown when it is asked for.
         optional hint: At<Text>,
-        /// Alternative steps that the user can run instead of this one on the page of the lab, each
+        /// Alternative steps that the user can run instead of this one in the console, each
         /// called by its `name`.
         optional r#try as "try": Vec<StepSpec>,
     }

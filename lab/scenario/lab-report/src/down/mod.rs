@@ -2,7 +2,7 @@
 //!
 //! The summary of a run names these rules, and the swarm fails a seed that leaves something down
 //! without one. Rules are derived from the settings and the log, never from the state inside a
-//! node, so a node that has forgotten a role cannot excuse itself. docs/recovery.md lists them.
+//! node, so a node that has forgotten a role cannot excuse itself. docs/verdicts.md lists them.
 
 mod history;
 mod nodes;

@@ -110,7 +110,7 @@ fn the_summary_names_the_rule_that_keeps_something_down() {
 
 #[test]
 fn the_manual_has_every_rule() {
-    let page = include_str!("../../../../../../docs/recovery.md");
+    let page = include_str!("../../../../../../docs/verdicts.md");
     for name in Rule::NAMES {
         assert!(page.contains(&format!("\n| `{name}` |")), "{name}");
     }
