@@ -1,4 +1,4 @@
-# What the scripts share that print the tables of docs/measured.md: read with `.` after common.sh.
+# What the scripts share that print the tables of README.md: read with `.` after common.sh.
 # Wants `program` and `here`; gives `backends`, the lab that is measured, and what counts.
 # shellcheck shell=sh
 

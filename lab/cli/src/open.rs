@@ -75,7 +75,8 @@ impl Open {
             return Ok(Exit::Usage);
         };
         let site = live::Site::new(lab)?;
-        let more = "This lab is up: clicks happen to it. Ctrl-C ends the console, and the lab stays.";
+        let more =
+            "This lab is up: clicks happen to it. Ctrl-C ends the console, and the lab stays.";
         self.serve(&site.path, more, &|request, _| site.answer(request))
     }
 

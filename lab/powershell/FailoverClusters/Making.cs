@@ -83,7 +83,7 @@ public class NewClusterCommand : ReportingCommand
     public StringCollection IgnoreNetwork { get; set; }
 
     [Parameter]
-    [NoEffect("the disks are never added by themselves", Quiet = true)]
+    [NoEffect("the disks are never added by themselves")]
     public SwitchParameter NoStorage { get; set; }
 
     [Parameter]

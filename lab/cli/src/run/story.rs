@@ -37,9 +37,7 @@ pub(super) fn render(run: &RunReport, colour: bool) -> String {
     let took = run.elapsed.0 / 1_000.0;
     let skipped = super::text::skipped(run);
     let _ = writeln!(text, "verdict: {verdict} after {took:.1} s{skipped}");
-    text.push_str(
-        "More: --timeline shows every line, `looksalive open LAB` opens the console.\n",
-    );
+    text.push_str("More: --timeline shows every line, `looksalive open LAB` opens the console.\n");
     text
 }
 

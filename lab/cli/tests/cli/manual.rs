@@ -94,7 +94,10 @@ fn compare_drawing(line: &str, folder: &Path, (page, source): (&Path, &str)) {
     let mut words = line.split(' ').skip_while(|it| *it != "--svg");
     let name = words.nth(1);
     if let Some(name) = name.filter(|it| source.contains(&format!("]({it})"))) {
-        let (drawn, shown) = (fs::read(folder.join(name)).unwrap(), page.with_file_name(name));
+        let (drawn, shown) = (
+            fs::read(folder.join(name)).unwrap(),
+            page.with_file_name(name),
+        );
         if std::env::var_os("UPDATE_GOLDEN").is_some() {
             fs::write(&shown, &drawn).unwrap();
         }

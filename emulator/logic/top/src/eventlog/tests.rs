@@ -37,7 +37,7 @@ impl Bench {
     }
 }
 
-fn offered(outputs: &[Output]) -> Option<(NodeSet, EventRecord)> {
+fn offered(outputs: &[Output]) -> Option<(NodeSet, Arc<EventRecord>)> {
     outputs.iter().find_map(|output| match output {
         Output::Send {
             to,
@@ -54,7 +54,7 @@ fn an_event_is_kept_and_offered_to_every_other_member() {
     assert_eq!(to, [node(2), node(3)].into_iter().collect());
     assert_eq!((record.node, record.id), (node(1), 1254));
     assert_eq!(record.level, Level::Error);
-    assert_eq!(bench.manager.events.as_slice(), [Arc::new(record)]);
+    assert_eq!(Vec::from_iter(bench.manager.events.iter()), [&record]);
 }
 
 #[test]
@@ -82,7 +82,7 @@ fn an_offer_is_kept_only_from_the_node_that_it_is_about() {
         };
         bench.handle(Input::Message { from, message });
     }
-    assert_eq!(bench.manager.events.as_slice(), [Arc::new(record)]);
+    assert_eq!(Vec::from_iter(bench.manager.events.iter()), [&record]);
 }
 
 #[test]
@@ -91,7 +91,7 @@ fn without_replication_events_stay_where_they_are() {
     let off = middle::database::Value::Dword(0);
     Arc::make_mut(&mut bench.facts.hive).set("", "EnableEventLogReplication", off);
     assert_eq!(offered(&bench.limit()), None);
-    assert_eq!(bench.manager.events.len(), 1);
+    assert_eq!(bench.manager.events.iter().count(), 1);
     let mut bench = Bench::new();
     bench.facts.start = StartMode::NoEventReplication;
     assert_eq!(offered(&bench.limit()), None, "started without it");
@@ -103,6 +103,6 @@ fn the_log_forgets_its_oldest_events() {
     for _ in 0..2 * EVENTS_MAX {
         bench.limit();
     }
-    let last = bench.manager.events.last().expect("events");
+    let last = bench.manager.events.iter().last().expect("events");
     assert_eq!(last.number, 2 * EVENTS_MAX as u64);
 }

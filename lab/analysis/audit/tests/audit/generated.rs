@@ -375,6 +375,9 @@ fn of_many_similar_roles_some_fail_for_all_and_an_odd_one_for_itself() {
     for failure in failures {
         let role = failure.failure.split(' ').nth(4).unwrap();
         assert_eq!(failure.does_harm(), role == "odd", "{failure:?}");
-        assert!(role == "odd" || failure.outages.keys().eq([role]), "{failure:?}");
+        assert!(
+            role == "odd" || failure.outages.keys().eq([role]),
+            "{failure:?}"
+        );
     }
 }

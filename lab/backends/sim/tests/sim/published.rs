@@ -233,7 +233,7 @@ const HEAD: &str = "\
 # What a cluster may lose
 
 How many nodes a cluster of one to eight loses and goes on, by release and witness. Every figure was
-played in the simulator; `UPDATE_GOLDEN=1 cargo test -p sim published::` plays them again and
+run in the simulator; `UPDATE_GOLDEN=1 cargo test -p sim published::` runs them again and
 writes this page. Where a figure reads `1 or 2`, it depends on whether the nodes that are lost
 have a vote, and which node has none is luck.
 
@@ -270,7 +270,7 @@ fn section(text: &mut String, title: &str, rows: &BTreeMap<(u8, &'static str), R
 
 fn vendor(text: &mut String) {
     text.push_str("\n## What Microsoft states\n\n");
-    text.push_str("Of 2016 and later, and what is played here agrees:\n\n");
+    text.push_str("Of 2016 and later, and what is simulated here agrees:\n\n");
     text.push_str("| nodes | witness | survives one loss | then another | two at once |\n");
     text.push_str("| --- | --- | --- | --- | --- |\n");
     for (nodes, witness, [one, then, two]) in STATED {

@@ -20,7 +20,9 @@ fn describe(world: &dyn Backend, role: GroupId) -> String {
         let guest = world.outside.products().guest(id).map(|it| it.state());
         (really_on(world, id), Vec::from_iter(failed), guest)
     });
-    let on_owner = seen.owner().map(|it| serving::online_members(world, it, role));
+    let on_owner = seen
+        .owner()
+        .map(|it| serving::online_members(world, it, role));
     let served = (serving::group(world, role), serving::migrating(world, role));
     let failovers = world.log.failover_count(role);
     let all = (seen, Vec::from_iter(resources), on_owner, served, failovers);

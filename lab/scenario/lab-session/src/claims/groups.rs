@@ -97,7 +97,10 @@ impl Evaluator<'_> {
         if let Some(wanted) = claim.failovers {
             let count = self.view.failovers(group)?;
             if !within(wanted, count) {
-                return refuted(format!("{name} has failed over {}", base::counted(count, "time")));
+                return refuted(format!(
+                    "{name} has failed over {}",
+                    base::counted(count, "time")
+                ));
             }
         }
         let owner = seen.owner();

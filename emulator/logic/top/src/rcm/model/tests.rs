@@ -276,7 +276,7 @@ fn reading_only_what_was_touched_gives_what_reading_all_does() {
         ("Groups\\9", "Priority"),
     ];
     let keys = before.keys().iter();
-    let written = keys.flat_map(|(key, values)| values.keys().map(move |name| (&**key, &**name)));
+    let written = keys.flat_map(|(key, values)| values.iter().map(move |(name, _)| (&**key, name)));
     for (key, name) in written.chain(others) {
         let mut hive = before.clone();
         hive.set(key, name, Value::Dword(7));
