@@ -67,7 +67,7 @@ fn what_has_no_event_number_is_no_event() {
 #[test]
 fn an_offer_is_kept_only_from_the_node_that_it_is_about() {
     let mut bench = Bench::new();
-    let record = EventRecord {
+    let record = Arc::new(EventRecord {
         node: node(2),
         incarnation: Incarnation(1),
         number: 1,
@@ -75,7 +75,7 @@ fn an_offer_is_kept_only_from_the_node_that_it_is_about() {
         id: 1069,
         level: Level::Error,
         text: "resource app failed".into(),
-    };
+    });
     for from in [node(3), node(2)] {
         let message = Message::Offer {
             record: record.clone(),

@@ -116,7 +116,7 @@ impl Service for Beater {
 
     fn snapshot(&self) -> NodeSnapshot {
         NodeSnapshot {
-            events: std::sync::Arc::default(),
+            events: top::eventlog::Events::default(),
             node: self.config.me,
             incarnation: self.incarnation,
             version: self.config.generation,
@@ -131,7 +131,7 @@ impl Service for Beater {
             hive: Arc::default(),
             groups: base::SharedMap::default(),
             running: base::SharedMap::default(),
-            disks: Vec::new(),
+            disks: base::SharedMap::default(),
             tally: None,
             witness_held: false,
             networks: BTreeMap::new(),

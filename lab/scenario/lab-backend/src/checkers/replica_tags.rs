@@ -79,6 +79,8 @@ impl Checker for ReplicaTags {
 
 #[cfg(test)]
 mod tests {
+    use middle::database::Hive;
+
     use middle::database::Value;
 
     use super::super::testing::{Harness, active, tag};

@@ -88,7 +88,7 @@ pub(super) fn counted(have: u32, needed: u32, total: u32, held: bool) -> Notice 
 /// Returns the snapshot of an active member of a quorate view.
 pub(super) fn active(by: u8, epoch: u64, members: &[u8]) -> NodeSnapshot {
     NodeSnapshot {
-        events: std::sync::Arc::default(),
+        events: top::eventlog::Events::default(),
         node: node(by),
         incarnation: Incarnation(1),
         version: base::Generation::default(),
@@ -103,7 +103,7 @@ pub(super) fn active(by: u8, epoch: u64, members: &[u8]) -> NodeSnapshot {
         hive: Arc::new(Hive::default()),
         groups: base::SharedMap::default(),
         running: base::SharedMap::default(),
-        disks: Vec::new(),
+        disks: base::SharedMap::default(),
         tally: None,
         witness_held: false,
         prepared_hive: None,
