@@ -14,6 +14,7 @@ pub mod builder;
 mod cmdlets;
 mod copy;
 pub mod course;
+mod disks;
 mod dropped;
 mod highlights;
 mod history;

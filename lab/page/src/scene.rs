@@ -21,6 +21,7 @@ use middle::quorum;
 use middle::settings::Settings;
 use serde::Serialize;
 
+use crate::disks;
 use crate::logged::{Logged, Votes};
 use crate::mechanism::{Heartbeats, Silence};
 use crate::network_faults::NetworkFaults;
@@ -248,19 +249,12 @@ impl Scenery {
         stale.retain(|it| plan.model.groups.contains_key(it));
         let resources = stale.iter().flat_map(|it| plan.model.of_group(*it));
         let resources = resources.map(|(id, _)| (id, observer.resource(id)));
-        let disks = match touched.len() == plan.model.groups.len() {
-            true => Vec::from_iter(plan.disks.iter().map(|it| it.id)),
-            false => (touched.iter().flat_map(|it| plan.model.of_group(*it)))
-                .filter_map(|(_, it)| it.parameters.disk())
-                .collect(),
-        };
-        let holders = disks.into_iter().map(|it| (it, world.holder(it)));
         Observation {
             at: world.now(),
             nodes,
             groups: stale.iter().map(|it| (*it, observer.group(*it))).collect(),
             resources: resources.collect(),
-            holders: holders.collect(),
+            holders: disks::holders(world, touched),
         }
     }
 
@@ -288,7 +282,7 @@ impl Scenery {
                 groups.entry(known.clone()).or_insert(None);
             }
         }
-        let (disks, dead) = disks(world, &seen);
+        let (disks, dead) = disks::scenes(world, &seen);
         let rules = world.networks.rules();
         let is_new = rules != self.rules.as_slice();
         if is_new {
@@ -389,29 +383,6 @@ fn forget_lost_owners(world: &dyn Backend, seen: &mut Observation) -> BTreeMap<G
         Some((*id, owner))
     });
     lost.collect()
-}
-
-/// Returns the holder of each disk and of the witness share, and whether each disk is unreachable
-/// from all nodes.
-fn disks(
-    world: &dyn Backend,
-    seen: &Observation,
-) -> (BTreeMap<String, Option<String>>, BTreeMap<String, bool>) {
-    let names = &world.plan.names;
-    let name = |node: NodeId| names.of_node(node);
-    let (mut holders, mut dead) = (BTreeMap::new(), BTreeMap::new());
-    for (disk, holder) in &seen.holders {
-        let serves = seen.nodes.keys().any(|node| world.serves(*node, *disk));
-        // An unreachable disk may still have a reservation, but its holder cannot use it.
-        // Neither can a holder that has given up waiting for its own paths.
-        let holder = holder.filter(|it| serves && !world.io_holds.has_expired(*it, *disk));
-        holders.insert(names.of_disk(*disk), holder.map(name));
-        dead.insert(names.of_disk(*disk), !serves);
-    }
-    if let Some(share) = world.share() {
-        holders.insert("witness".to_owned(), share.holder().map(name));
-    }
-    (holders, dead)
 }
 
 /// Returns the names of the nodes that have a vote, and `witness` if the witness has one.

@@ -26,8 +26,8 @@ use crate::{check, run};
 #[derive(Debug, Args)]
 #[command(mut_arg("assignments", |it| it.requires("files")))]
 pub(super) struct Grade {
-    /// Files that students saved from the console, or CSV with the columns name, lesson, question and
-    /// given
+    /// Files that students saved from the console, or CSV with the columns name, lesson, question
+    /// and given
     #[arg(required = true, value_name = "FILES")]
     answers: Vec<PathBuf>,
     /// A lesson file of your own that the answers refer to; may be repeated

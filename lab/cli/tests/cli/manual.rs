@@ -175,7 +175,7 @@ fn whole_labs_pass_and_commands_print_what_is_shown() {
         }
     }
     assert!(
-        labs >= 25 && commands >= 40,
+        labs >= 15 && commands >= 60,
         "{labs} labs, {commands} commands"
     );
 }

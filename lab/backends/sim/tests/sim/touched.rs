@@ -52,7 +52,7 @@ fn check(lab: Lab) -> (usize, usize) {
 
 #[test]
 fn a_role_that_is_not_touched_has_not_changed() {
-    let folders = ["topologies", "topologies/templates", "fixtures/observed"];
+    let folders = ["topologies", "topologies/lessons", "fixtures/observed"];
     let shipped = test_depth::sample(8, folders.into_iter().flat_map(labs));
     // These are long runs of random faults.
     let random = labs("fixtures/regressions").into_iter();

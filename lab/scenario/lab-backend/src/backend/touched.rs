@@ -1,8 +1,8 @@
-//! Records which roles may have changed, so that a reader of thousands of roles looks only at those.
+//! Records which roles may have changed, so that a reader of many roles looks only at those.
 //!
 //! A role is touched if its [observation](crate::observation), its [service](crate::serving) or its
 //! number of failovers may differ from before. Whatever goes through
-//! [`Backend::state_mut`](super::Backend::state_mut) touches all roles; only the frequent changes of
+//! [`Backend::state_mut`](super::Backend::state_mut) touches all roles; only frequent changes of
 //! single roles are told apart. Real processes report at any time, so there all roles always count.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -41,7 +41,7 @@ impl LabState {
             .filter(|_| last_epoch == *epoch && self.info.is_simulated)
     }
 
-    /// Works like [`Self::touched_since`], but lists each role once, and all if any may have changed.
+    /// Works like [`Self::touched_since`], but lists each role once, and all for `None`.
     pub fn roles_to_check(&self, cursor: &mut TouchCursor) -> BTreeSet<GroupId> {
         match self.touched_since(cursor) {
             Some(touched) => touched.iter().copied().collect(),
