@@ -18,7 +18,7 @@ from page_manager import (
     use,
 )
 
-WORK = "fixtures/released/work-1.json"
+WORK = ["fixtures/released/work-1.json", "fixtures/released/work-2.json"]
 # What 2b1821de kept in a browser after ticket 3 was solved with the seed 1.
 RELEASED = [["ticket-3", {"seed": "1", "answers": [], "isSolved": True, "history": [{
     "text": "(Get-Cluster).SameSubnetThreshold = 20",
@@ -149,7 +149,7 @@ def work_is_saved_to_a_file_where_the_browser_stores_nothing(suite):
         drop(other, suite.write("cut.json", text[:-200]))
         other.sees("dialog", "cut.json cannot be opened")
         other.press("Escape")
-        for path in [suite.write("work.json", text), WORK]:
+        for path in [suite.write("work.json", text), *WORK]:
             other.run("localStorage.clear()")
             other.reload()
             for news in ["2 pieces of work were added", "Nothing in it is new"]:

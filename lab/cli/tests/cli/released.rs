@@ -184,7 +184,7 @@ fn shard_results_are_merged() {
 
 #[test]
 fn collector_files_are_audited() {
-    for version in [2, 3] {
+    for version in [2, 3, 6] {
         let path = format!("fixtures/released/collector-{version}.json");
         assert_eq!(json(&["audit", &path])["verdict"], "passed");
         let lab = text(&looksalive(&["import", &path]).stdout);
@@ -206,6 +206,12 @@ fn hand_in_is_graded() {
     let rows = json(&["lessons", "grade", "fixtures/released/hand-in-1.json"]);
     let rights = rows.as_array().unwrap().iter().map(|it| &it["right"]);
     assert_eq!(Vec::from_iter(rights), [true, false, true]);
+}
+
+#[test]
+fn hand_in_with_hints_is_graded() {
+    let rows = json(&["lessons", "grade", "fixtures/released/hand-in-3.json"]);
+    assert!(rows[0]["right"] == true && rows[0]["hints"] == 0, "{rows}");
 }
 
 #[test]

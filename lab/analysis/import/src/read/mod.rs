@@ -42,7 +42,9 @@ pub fn is_listing(input: &Input) -> bool {
             key => matches!(key, "lab" | "include" | "\"include\""),
         }
     };
-    let text = decode(&input.bytes, &CodePage::default());
+    // No lab file is longer, and reading all lines of a large file would delay its refusal.
+    let start = input.bytes.get(..lab_file::FILE_BYTES_MAX);
+    let text = decode(start.unwrap_or(&input.bytes), &CodePage::default());
     is_snapshot(&text) || !text.lines().any(is_lab_key)
 }
 

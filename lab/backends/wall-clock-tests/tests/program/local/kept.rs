@@ -76,7 +76,11 @@ fn gc_leaves_the_data_of_a_killed_lab_even_without_its_record() {
 /// Each stored lab has the role `first` in its snapshot `one`, and got `second` afterwards.
 #[test]
 fn released_labs_are_refused_without_a_disk_and_else_open_whole_and_private() {
-    for fixture in ["kept-lab-1.tar.gz", "kept-lab-2.tar.gz"] {
+    for fixture in [
+        "kept-lab-1.tar.gz",
+        "kept-lab-2.tar.gz",
+        "kept-lab-3.tar.gz",
+    ] {
         let bench = Bench::new("local");
         let lab = unpack(&bench, fixture);
         for (disk, command) in [

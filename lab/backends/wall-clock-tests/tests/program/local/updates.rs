@@ -71,7 +71,11 @@ fn another_node_needs_replace_which_keeps_the_old_lab_until_the_new_one_is_up() 
 
 #[test]
 fn a_released_lab_is_updated_and_its_snapshot_brings_its_old_file_back() {
-    for fixture in ["kept-lab-1.tar.gz", "kept-lab-2.tar.gz"] {
+    for fixture in [
+        "kept-lab-1.tar.gz",
+        "kept-lab-2.tar.gz",
+        "kept-lab-3.tar.gz",
+    ] {
         let bench = Bench::new("local");
         let lab = unpack(&bench, fixture);
         let stored = || fs::read_to_string(lab.join("lab.yaml")).unwrap();
