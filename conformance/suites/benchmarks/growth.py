@@ -92,6 +92,7 @@ def table(*rows: tuple[str, ...]) -> str:
 def listing(kind: str, count: int) -> str:
     """Writes what Get-ClusterNode, -Network, -Group and -Resource print."""
     groups = [("Cluster Group", "n0"), *((f"r{it}", f"n{it % NODES}") for it in range(count))]
+    roles = [name for name, _ in groups[1:]]
     core = [("Cluster IP Address", "IP Address"), ("Cluster Name", "Network Name")]
     core.append(("File Share Witness", "File Share Witness"))
     Path("listing.txt").write_text(
@@ -101,7 +102,7 @@ def listing(kind: str, count: int) -> str:
         + table(
             ("Name", "State", "OwnerGroup", "ResourceType"),
             *((name, "Online", "Cluster Group", it) for name, it in core),
-            *((f"{it} {role}", "Online", role, it) for role, _ in groups[1:] for it in LISTED[kind]),
+            *((f"{it} {role}", "Online", role, it) for role in roles for it in LISTED[kind]),
         )
     )
     return "listing.txt"

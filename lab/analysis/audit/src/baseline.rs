@@ -27,6 +27,8 @@ const ANSWER_MAX: Duration = Duration::from_secs(30);
 
 /// A virtual machine that waits longer than this for its lost node counts as down.
 const ISOLATION_MAX: Duration = Duration::from_secs(3_600);
+/// How much of the log of a cluster's start each trial gets a copy of.
+const LOG_ENTRIES_MAX: usize = 8_192;
 /// A memory size in bytes that exceeds the needs of any lab's virtual machines.
 const AMPLE_MEMORY: u64 = 1 << 60;
 
@@ -150,7 +152,6 @@ impl Baseline {
             1
         };
         let options = Options {
-            keep: subject.keeps_log,
             by_bytes: false,
             ..Options::new(seed)
         };
@@ -158,6 +159,9 @@ impl Baseline {
             sim::open(lab.clone(), options).map_err(|why| Error::Lab(why.to_string()))?;
         let steps = lab_player::prepare(&mut session);
         let troubles = troubles(&steps, session.world());
+        if !subject.keeps_log {
+            session.shorten_log(LOG_ENTRIES_MAX);
+        }
         // The first action that a session parses loads the lab file. Parse an action here, so that
         // each clone need not load the file again.
         let _read = session.parse_action("do: heal");

@@ -241,6 +241,11 @@ fn groups_by_owner(baseline: &Baseline, snapshot: &Snapshot) -> BTreeMap<String,
     let grown = baseline.grown.iter().flat_map(|it| &it.lab.cluster.groups);
     let grown = BTreeMap::from_iter(grown.map(|group| (&group.name, group)));
     let mut owned = BTreeMap::<String, Vec<_>>::new();
+    let kind = |node: &NodeInfo| {
+        let lacks_paths = baseline.pathless.contains(&node.name).then_some(node.id);
+        format!("{} {lacks_paths:?}", signature(node, baseline, snapshot))
+    };
+    let kinds = BTreeMap::from_iter(snapshot.nodes.iter().map(|it| (&it.name, kind(it))));
     let providers = plan.model.groups.values().flat_map(|it| &it.after);
     let providers = BTreeSet::from_iter(providers.map(|it| it.group));
     for (id, settings) in &plan.model.groups {
@@ -268,10 +273,16 @@ fn groups_by_owner(baseline: &Baseline, snapshot: &Snapshot) -> BTreeMap<String,
             format!("{} {state}", key.unwrap_or_else(|| format!("{id:?}")))
         };
         let likeness = key(&|it| without_names(it, session.world()));
+        // Which node is preferred matters only as far as the nodes differ.
+        let preferred = settings.preferred_owners.iter().map(|node| {
+            let is_possible = plan.model.possible_owners(*id, plan.all()).contains(*node);
+            let kind = kinds.get(&plan.names.of_node(*node));
+            (kind, is_possible, seen.owner() == Some(*node))
+        });
         let group = Owned {
             shape: key(&plain),
             id: *id,
-            likeness: format!("{likeness} {:?}", settings.preferred_owners),
+            likeness: format!("{likeness} {:?}", Vec::from_iter(preferred)),
         };
         if let Some(owner) = seen.owner() {
             let owner = plan.names.of_node(owner);

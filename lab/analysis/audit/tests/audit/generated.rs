@@ -381,3 +381,15 @@ fn of_many_similar_roles_some_fail_for_all_and_an_odd_one_for_itself() {
         );
     }
 }
+
+#[test]
+fn the_boot_of_a_large_cluster_counts_as_assumed_time() {
+    let text = "lab: 6\nname: many\nnetworks: { lan: { subnet: 10.1.0.0/24 } }\n\
+        nodes: { \"n[1-3]\": { networks: [lan] } }\ncluster:\n  name: CLU1\n  \
+        roles: { \"r[1-600]\": { resources: { svc: { type: generic-service, service: app } } } }\n";
+    let subject = audit::Subject::of_lab(&lab(text)).unwrap();
+    let audit = audit::Audit::of(&subject, &Options::default(), &|_, _, _| {});
+    let shown = audit.unwrap().report.to_string();
+    let cold_start = shown.lines().find(|it| it.contains("cold-start")).unwrap();
+    assert!(cold_start.contains("(92 s assumed)"), "{shown}");
+}

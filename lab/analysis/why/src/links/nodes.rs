@@ -130,8 +130,15 @@ impl<'a> Link<'_, 'a> {
             }
             _ => false,
         };
+        // The search is limited, and hundreds of roles that fail over at once exhaust it. The
+        // effect's own rows then still show the takeover.
+        let (first, last) = (self.cause.start, self.effect.start.plus(MOMENT));
+        let rows = self.effect.facts.iter().copied();
+        let rows = rows
+            .take_while(|it| it.at <= last)
+            .filter(|it| it.at >= first);
         (before.is_some_and(|it| self.is_affected(it.node.as_deref()))
-            || backwards(self.logs, self.cause.start, self.effect.start.plus(MOMENT))
+            || (rows.chain(backwards(self.logs, first, last)))
                 .filter(own)
                 .any(is_taken_over))
             && self

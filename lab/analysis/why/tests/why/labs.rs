@@ -215,3 +215,16 @@ fn a_fault_is_named_and_no_other_cause_is_proven_also_with_rows_missing() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
     assert!(named * 10 >= labs * 9 && later < proven);
 }
+
+#[test]
+fn hundreds_of_roles_that_fail_over_together_are_one_incident() {
+    let lab = "lab: 6\nname: many\nnetworks: { lan: { subnet: 10.0.0.0/24 } }\n\
+        nodes: { \"n[1-4]\": { networks: [lan] } }\ncluster:\n  name: CLU1\n  \
+        witness: { cloud: account }\n  roles: { \"r[1-600]\": { PreferredOwners: [n1], \
+        resources: { svc: { type: generic-service, service: app } } } }\nscenario:\n  \
+        - fault: { node: n1, do: crash }\n    \
+        expect: { role: \"r*\", is: online, node: changed, within: 5m }\n";
+    let report = report(&logs_of(lab, 1), || true);
+    let classes = Vec::from_iter(report.incidents.iter().map(|it| it.class));
+    assert_eq!(classes, [why::Class::NodeLost]);
+}

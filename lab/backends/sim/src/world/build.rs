@@ -310,5 +310,5 @@ fn storage(plan: &Plan) -> Storage {
 
 /// Returns the number of a disk on its target.
 fn lun_of(disk: &lab_plan::Disk) -> Lun {
-    Lun((usize::from(disk.lun) % UNITS_MAX) as u16)
+    Lun(disk.lun % u16::try_from(UNITS_MAX).expect("a target has few units"))
 }
