@@ -4,7 +4,7 @@ import json
 import re
 from typing import Any
 
-from page_driver import OFF_SCREEN, Suite, Tab, check
+from page_driver import Suite, Tab, check
 from page_manager import LAPTOP, is_accessible, start_screen, use
 
 LAB = """lab: 6
@@ -74,7 +74,7 @@ def every_scene_is_whole_at_any_size(suite: Suite) -> None:
                 if scene == "islands":
                     page.call("player", f"it.goToTime({began + 15000})")
                     votes_stand_under_their_islands(page)
-                shown = page.run(OFF_SCREEN % ".client, #details tr:nth-child(-n+2)")
+                shown = page.off_screen(".client, #details tr:nth-child(-n+2)")
                 check(page.count("#details tr") == 2 and not shown, (scene, nodes, shown))
         is_accessible(page, "scenes")
 
@@ -88,7 +88,7 @@ def a_lesson_shows_islands_on_a_projector(suite: Suite) -> None:
             page.call("player", f"it.goToTime(state.run.asks[0].at + {seconds * 1000})")
             is_readable(page, f"islands-{seconds}", 17)
             votes_stand_under_their_islands(page)
-            check(not page.run(OFF_SCREEN % "#story p, .side"), "the caption is cut")
+            check(not page.off_screen("#story p, .side"), "the caption is cut")
         check(page.texts(".client .state")[1] == "Served by n3", page.texts(".client"))
         page.sees(".client .state", "Waiting")
         is_accessible(page, "islands")
@@ -144,7 +144,7 @@ def the_tour_loses_what_the_terminal_loses(suite: Suite) -> None:
                 page.sees(".ending:not(.has-lost) .price", "0 of")
                 check(page.count(".order.lost") == lost > 0, "other orders are drawn as lost")
             is_readable(page, f"tour-{step}")
-            check(not page.run(OFF_SCREEN % ".order, .side"), step)
+            check(not page.off_screen(".order, .side"), step)
             is_accessible(page, f"tour-{step}")
             page.click("#banner .main")
         page.sees("h1", "you can break")
@@ -155,7 +155,7 @@ def the_start_screen_has_every_lesson_and_ticket(suite: Suite) -> None:
         page = suite.open(address, (1920, 1080))
         page.sees("#tour", "confirmed orders lost")
         counts = [page.count(f"[aria-label={it}] .item") for it in ["Lessons", "Tickets", "Labs"]]
-        check(counts == [12, 13, 9] and not page.run(OFF_SCREEN % ".item, .tool"), counts)
+        check(counts == [12, 13, 9] and not page.off_screen(".item, .tool"), counts)
         page.picture("start-large", whole=False)
         page.click("[aria-label=Labs] > .link")
         check(page.texts("dialog h3")[0] == "Small clusters", page.texts("dialog h3"))

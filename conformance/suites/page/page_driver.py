@@ -119,6 +119,11 @@ class Tab:
           for (let frame = 0; frame < 3; frame += 1) await new Promise(requestAnimationFrame);
         })()""")
 
+    def off_screen(self, selector):
+        """The texts of such elements as are not wholly in sight, once the drawings have settled."""
+        self.settle()
+        return self.run(OFF_SCREEN % selector)
+
     def call(self, module, expression):
         """An expression with a module of the page as `it`, and the page's `state` and `data`."""
         modules = f"Promise.all([import('page/{module}.mjs'), import('page/store.mjs')])"

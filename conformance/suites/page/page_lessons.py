@@ -6,7 +6,7 @@ import json
 import os
 import urllib.request
 
-from page_driver import OFF_SCREEN, SIZES, check
+from page_driver import SIZES, check
 
 with open(os.path.join(os.path.dirname(__file__), "page-story.js"), encoding="utf-8") as script:
     CONTRADICTIONS = script.read()
@@ -148,8 +148,8 @@ def every_sentence_is_true_of_what_is_shown(suite):
 
 
 def is_whole(page, name, selector):
+    hidden = page.off_screen(selector)
     check(not page.run("document.documentElement.scrollWidth > innerWidth"), f"{name} is too wide")
-    hidden = page.run(OFF_SCREEN % selector)
     page.picture(name, whole=False)
     check(not hidden, f"{name} does not show {hidden}")
 
@@ -161,7 +161,6 @@ def lesson_fits(page, number, screen):
     for at in range(page.call("store", "state.run.asks.length")):
         name = f"{screen}-{number:02}-{at + 1}"
         page.call("lesson", "it.nextQuestion()")
-        page.settle()
         is_whole(page, name, f"#ask h2, #ask .option{more}")
         page.call("notebook", f"it.record(state.run.asks[{at}], 'something', false)")
         is_whole(page, f"{name}-answered", f"#ask h2{more and ', #ask button'}{more}")
@@ -180,7 +179,7 @@ def every_lesson_fits_projectors_and_a_phone(suite):
                 lesson_fits(page, number, screen)
             page.call("player", "it.go(state.run.asks[0].frame)")
             page.run("document.querySelector('#ask').style.marginTop = '100vh'")
-            check(page.run(OFF_SCREEN % "#ask h2"), "a question below the screen is not noticed")
+            check(page.off_screen("#ask h2"), "a question below the screen is not noticed")
             suite.close_tabs()
 
 

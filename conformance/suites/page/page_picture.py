@@ -4,7 +4,7 @@ import itertools
 import json
 import xml.etree.ElementTree as ET
 
-from page_driver import OFF_SCREEN, check
+from page_driver import check
 
 SVG = "{http://www.w3.org/2000/svg}"
 WIRED = """lab: 6
@@ -145,12 +145,11 @@ def a_large_lab_fits_one_screen(suite):
         page.click("[data-key=lanes]")
         check(3 < page.count("#lanes .row") < 12, "alike roles do not share a lane")
         page.click("[data-key=lanes]")
-        shown = OFF_SCREEN % ".card, .chip, .summary, .client, .tally"
-        check(not page.run(shown), page.run(shown))
+        shown = ".card, .chip, .summary, .client, .tally"
+        check(not (hidden := page.off_screen(shown)), hidden)
         page.picture("large", whole=False)
         page.press("p")
-        page.settle()
-        check(not page.run(shown), page.run(shown))
+        check(not (hidden := page.off_screen(shown)), hidden)
 
 
 def a_projector_enlarges_the_picture(suite):

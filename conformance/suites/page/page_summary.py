@@ -5,7 +5,7 @@ import pty
 import re
 import subprocess
 
-from page_driver import OFF_SCREEN, check, link
+from page_driver import check, link
 from page_picture import WIRED
 
 # The cases name moments: the guests run from the start, and HV1 is lost at 30 s.
@@ -77,7 +77,7 @@ def guests_stay_on_their_isolated_host_and_in_sight(suite):
         page.sees("#list", "Unmonitored")
         page.picture("unmonitored", whole=False)
         check(page.count(".unowned") == 0, "the guests have no owner node")
-        check(not page.run(OFF_SCREEN % ".lost"), "the lost roles are out of sight")
+        check(not page.off_screen(".lost"), "the lost roles are out of sight")
         page.press("End")
         check(page.count(".lost") == 0, page.text(".lost"))
     suite.looksalive("run", lab, "--svg", path, "--svg-at", "90s")

@@ -4,7 +4,7 @@ import json
 import statistics
 import time
 
-from page_driver import OFF_SCREEN, check
+from page_driver import check
 from page_lessons import CONTRADICTIONS
 from page_manager import (
     LISTS,
@@ -216,8 +216,8 @@ def two_hundred_roles_are_searched_and_sorted(suite):
         check(names == [f"VM{it}" for it in range(1, 201)], names)
         page.sees("[data-object=VM7]", "Virtual Machine")
         page.click("[data-object=VM200]")
-        shown = OFF_SCREEN % "#list thead th, .card, #details h2, #transport button, .tally"
-        check(not page.run(shown) and not page.run(SCROLLS), page.run(shown))
+        hidden = page.off_screen("#list thead th, .card, #details h2, #transport button, .tally")
+        check(not hidden and not page.run(SCROLLS), hidden)
         sizes = page.run("""[...document.querySelectorAll('#lab .name text')]
           .map(it => it.getScreenCTM().a * it.getAttribute('font-size'))""")
         rows = page.run("document.querySelector('#list .grid').clientHeight / 26 - 1")
@@ -321,7 +321,7 @@ def every_view_is_accessible_and_fits(suite):
                 page.show(view)
                 page.settle()
                 is_accessible(page, f"{mode}-{view}")
-                hidden = page.run(OFF_SCREEN % "#list header > *, .card, #ticket .main")
+                hidden = page.off_screen("#list header > *, .card, #ticket .main")
                 check(not hidden and not page.run(SCROLLS), (mode, view, hidden))
             page.click("[data-object=PRINT]", button="right")
             page.click("[role=menuitem]", "Move")
