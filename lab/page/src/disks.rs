@@ -1,21 +1,22 @@
 //! Observes who holds the disks and the witness share.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use base::{DiskId, GroupId, NodeId};
+use base::{DiskId, NodeId};
 use lab_backend::Backend;
+use lab_backend::backend::RolesToCheck;
 use lab_backend::observation::Observation;
 
 /// Returns the holders of the disks of the `touched` groups; of all disks if all groups are.
 pub(crate) fn holders(
     world: &dyn Backend,
-    touched: &BTreeSet<GroupId>,
+    touched: &RolesToCheck,
 ) -> BTreeMap<DiskId, Option<NodeId>> {
     let (plan, with_holder) = (&world.plan, |disk| (disk, world.holder(disk)));
-    if touched.len() == plan.model.groups.len() {
+    if touched.are_all {
         return plan.disks.iter().map(|it| with_holder(it.id)).collect();
     }
-    let resources = touched.iter().flat_map(|it| plan.model.of_group(*it));
+    let resources = touched.roles.iter().flat_map(|it| plan.model.of_group(*it));
     let disks = resources.filter_map(|(_, it)| it.parameters.disk());
     disks.map(with_holder).collect()
 }

@@ -89,7 +89,7 @@ impl Logged {
         self.counts.get(&node) == Some(&Count::Open)
     }
 
-    /// Returns the groups whose logged owner the snapshots may not show yet.
+    /// Returns whether the snapshots may not show the logged owner of a group yet.
     pub(crate) fn is_moving(&self, group: GroupId) -> bool {
         self.moves.contains_key(&group)
     }

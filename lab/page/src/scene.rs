@@ -1,7 +1,7 @@
 //! The scene (the state that the page draws at one moment), and its changes since the previous
 //! moment.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use base::{
@@ -9,7 +9,7 @@ use base::{
     ResourceState,
 };
 use lab_backend::Backend;
-use lab_backend::backend::TouchCursor;
+use lab_backend::backend::{RolesToCheck, TouchCursor};
 use lab_backend::log::Entry;
 use lab_backend::observation::{NodeSeen, Observation, Observer, authority};
 use lab_environment::net::Rule;
@@ -239,13 +239,18 @@ impl Scenery {
     }
 
     /// Observes all nodes, and the groups and disks that may have changed.
-    fn observe(&mut self, world: &dyn Backend, touched: &BTreeSet<GroupId>) -> Observation {
+    fn observe(&mut self, world: &dyn Backend, touched: &RolesToCheck) -> Observation {
         let (observer, plan) = (Observer::of(world), &world.plan);
         let nodes = plan.all().iter().map(|it| (it, observer.node(it)));
         let mut nodes = nodes.collect();
         self.logged.complete_nodes(&mut nodes);
-        let mut stale = self.inputs.stale_groups(world, &nodes, touched);
-        stale.extend(touched.iter().filter(|it| self.logged.is_moving(**it)));
+        let mut stale = self.inputs.stale_groups(world, &nodes, &touched.roles);
+        stale.extend(
+            touched
+                .roles
+                .iter()
+                .filter(|it| self.logged.is_moving(**it)),
+        );
         stale.retain(|it| plan.model.groups.contains_key(it));
         let resources = stale.iter().flat_map(|it| plan.model.of_group(*it));
         let resources = resources.map(|(id, _)| (id, observer.resource(id)));
@@ -261,7 +266,6 @@ impl Scenery {
     /// Returns the changes in the world since the last call.
     pub(crate) fn look(&mut self, world: &dyn Backend) -> Changes {
         let touched = world.roles_to_check(&mut self.cursor);
-        let is_all_touched = touched.len() == world.plan.model.groups.len();
         let mut seen = self.observe(world, &touched);
         let lost = forget_lost_owners(world, &mut seen);
         self.logged.complete_groups(&mut seen);
@@ -296,7 +300,7 @@ impl Scenery {
             let settings = known.map_or_else(|| Settings::read(&member.hive), |(_, it)| it);
             self.settings = Some((Arc::clone(&member.hive), settings));
         }
-        let before = self.cluster.as_ref().filter(|_| !is_all_touched);
+        let before = self.cluster.as_ref().filter(|_| !touched.are_all);
         let cluster = Configuration::of(world, self.settings.as_ref().map(|it| &it.1), before);
         let cluster = Some(cluster).filter(|it| self.cluster.as_ref() != Some(it));
         if cluster.is_some() {

@@ -160,7 +160,6 @@ impl<K: Sample + Ord, V: Sample> Sample for BTreeMap<K, V> {
     }
 }
 
-/// Encodes like a `BTreeMap`.
 /// No bytes, so a map without values is encoded as the list of its keys.
 impl Codec for () {
     fn encode(&self, _: &mut Writer) {}
@@ -174,6 +173,7 @@ impl Sample for () {
     fn sample(_: &mut Source<'_>) -> Self {}
 }
 
+/// Encodes like a `BTreeMap`.
 impl<K: Codec + Ord + Clone, V: Codec + Clone> Codec for SharedMap<K, V> {
     fn encode(&self, writer: &mut Writer) {
         encode_map(self.len(), self, writer);

@@ -1,9 +1,8 @@
 //! Plans arrays, disks and witness shares.
 
+use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::time::Duration;
-
-use std::collections::BTreeMap;
 
 use base::restype::Hosted;
 use base::{DiskId, NetworkId};

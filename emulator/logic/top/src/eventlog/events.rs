@@ -21,6 +21,10 @@ impl Events {
         self.records.values()
     }
 
+    pub(super) fn len(&self) -> usize {
+        self.records.len()
+    }
+
     /// Adds an event. A full log first drops its oldest quarter.
     pub(super) fn push(&mut self, record: Arc<EventRecord>) {
         if self.records.len() >= EVENTS_MAX {

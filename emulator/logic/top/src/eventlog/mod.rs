@@ -108,9 +108,6 @@ impl Manager for EventLog {
     fn expire(&mut self, _cx: &mut Context<'_>, _out: &mut Outbox<Output>) {}
 
     fn check(&self, _cx: &Context<'_>) {
-        assert!(
-            self.events.iter().count() <= EVENTS_MAX,
-            "the log is bounded"
-        );
+        assert!(self.events.len() <= EVENTS_MAX, "the log is bounded");
     }
 }

@@ -360,7 +360,7 @@ impl<'a> Trial<'a> {
     fn poll(&mut self) {
         let (now, observer) = (self.now(), self.session.observer());
         let mut events = Vec::new();
-        let touched = self.session.world().roles_to_check(&mut self.cursor);
+        let touched = self.session.world().roles_to_check(&mut self.cursor).roles;
         let roles = &self.baseline.roles;
         for (id, role) in touched.iter().filter_map(|it| roles.get_key_value(it)) {
             let is_up = role.is_up(*id, self.session.world());

@@ -35,7 +35,7 @@ fn check(lab: Lab) -> (usize, usize) {
     let (mut cursor, mut known) = (TouchCursor::default(), BTreeMap::new());
     let (mut spared, mut changed) = (0, 0);
     let _report = lab_player::play_watched(&mut session, 1, &mut |_| {}, &mut |world| {
-        let touched = world.roles_to_check(&mut cursor);
+        let touched = world.roles_to_check(&mut cursor).roles;
         for role in world.plan.model.groups.keys() {
             let now = describe(world, *role);
             let before = known.insert(*role, now.clone());

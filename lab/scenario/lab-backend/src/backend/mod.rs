@@ -39,7 +39,7 @@ pub use fault_target::FaultTarget;
 pub use holds::IoHolds;
 pub use overload::Overload;
 pub use state::{BackendInfo, LabState};
-pub use touched::TouchCursor;
+pub use touched::{RolesToCheck, TouchCursor};
 
 /// The error for a fault or command that a backend cannot execute.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -30,6 +30,15 @@ pub(super) struct Touched {
 #[derive(Clone, Copy, Debug, Default)]
 pub struct TouchCursor(Option<(u64, usize)>);
 
+/// The result of [`LabState::roles_to_check`].
+#[derive(Clone, Debug)]
+pub struct RolesToCheck {
+    /// The roles that may have changed.
+    pub roles: BTreeSet<GroupId>,
+    /// Whether anything may have changed. Only then can roles have been deleted or renamed.
+    pub are_all: bool,
+}
+
 impl LabState {
     /// Returns the roles that were touched since the last call with this cursor, some of them
     /// repeatedly; `None` if any role may have changed.
@@ -42,10 +51,14 @@ impl LabState {
     }
 
     /// Works like [`Self::touched_since`], but lists each role once, and all for `None`.
-    pub fn roles_to_check(&self, cursor: &mut TouchCursor) -> BTreeSet<GroupId> {
-        match self.touched_since(cursor) {
-            Some(touched) => touched.iter().copied().collect(),
-            None => self.plan.model.groups.keys().copied().collect(),
+    pub fn roles_to_check(&self, cursor: &mut TouchCursor) -> RolesToCheck {
+        let touched = self.touched_since(cursor);
+        RolesToCheck {
+            roles: match touched {
+                Some(touched) => touched.iter().copied().collect(),
+                None => self.plan.model.groups.keys().copied().collect(),
+            },
+            are_all: touched.is_none(),
         }
     }
 

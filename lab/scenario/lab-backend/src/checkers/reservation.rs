@@ -109,6 +109,9 @@ impl Reservation {
         let since = self.wrong_since.get(belief).unwrap_or(scene.now);
         self.wrong_since
             .set(belief, (is_wrong && reason.is_none()).then_some(since));
+        if reason.is_none() && self.exempt.is_empty() {
+            return;
+        }
         let what = describe(scene, belief);
         match reason {
             Some(reason) => self.exempt.insert(what.clone(), Exempt::new(what, reason)),

@@ -147,6 +147,7 @@ impl Product for Guests {
             guest.update((id, machine), self.hosts.volume(machine.volume), turn);
             let deadline = turn.deadline.take();
             if guest.has_timer() {
+                // A guest that waits without a time limit has to be listed too.
                 self.timers.set(id, deadline.or(Some(Timestamp::NEVER)));
             } else {
                 of_others = of_others.into_iter().chain(deadline).min();

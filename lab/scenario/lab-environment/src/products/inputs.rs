@@ -103,9 +103,14 @@ impl<'a> Turn<'a> {
     /// Returns whether time `at` has come. If not, schedules an update for it.
     pub(super) fn has_reached(&mut self, at: Timestamp) -> bool {
         if at > self.now {
-            self.deadline = Some(self.deadline.map_or(at, |it| it.min(at)));
+            self.update_at(at);
         }
         at <= self.now
+    }
+
+    /// Schedules an update.
+    pub(super) fn update_at(&mut self, at: Timestamp) {
+        self.deadline = Some(self.deadline.map_or(at, |it| it.min(at)));
     }
 
     /// Returns whether the SQL Server of a resource has a fault on a node. A replica of an

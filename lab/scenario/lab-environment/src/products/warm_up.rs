@@ -39,7 +39,7 @@ impl WarmUps {
         let ready = Vec::from_iter(self.ends.due(turn.now));
         ready.iter().for_each(|it| self.ends.set(*it, None));
         if let Some(next) = self.ends.first() {
-            turn.has_reached(next);
+            turn.update_at(next);
         }
         ready
     }

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use admin_api::RoleDowntime;
 use base::{GroupId, Period, Timestamp};
-use lab_backend::backend::{Backend, TouchCursor};
+use lab_backend::backend::{Backend, RolesToCheck, TouchCursor};
 use lab_backend::serving;
 use lab_file::model::core::{AVAILABLE_STORAGE, CORE_GROUP};
 
@@ -113,18 +113,16 @@ impl Downtime {
                         && resources.all(|(_, it)| it.persistent_state != Some(false)))
             })
         };
-        let roles = match world.touched_since(&mut self.cursor) {
-            Some(touched) => BTreeSet::from_iter(touched.iter().copied()),
-            None => {
-                self.served.retain(is_wanted);
-                let unwanted = self.down_since.keys().copied().filter(|it| !is_wanted(it));
-                for role in unwanted.collect::<Vec<_>>() {
-                    self.end_outage(role, world);
-                }
-                model.groups.keys().copied().collect()
-            }
-        };
-        for role in roles.into_iter().filter(is_wanted) {
+        let RolesToCheck { mut roles, are_all } = world.roles_to_check(&mut self.cursor);
+        if are_all {
+            roles.extend(self.served.iter().chain(self.down_since.keys()));
+        }
+        let (wanted, unwanted): (Vec<_>, Vec<_>) = roles.into_iter().partition(is_wanted);
+        for role in unwanted {
+            self.served.remove(&role);
+            self.end_outage(role, world);
+        }
+        for role in wanted {
             if serving::group(world, role).is_ok() {
                 self.served.insert(role);
                 self.end_outage(role, world);

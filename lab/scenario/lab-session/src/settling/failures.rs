@@ -1,6 +1,6 @@
 //! Tracks the resources that have stopped working while their node still has them online.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use base::{GroupId, ResourceId, Timestamp};
 use lab_backend::backend::{Backend, TouchCursor};
@@ -34,14 +34,11 @@ impl Failures {
             let mut online = live.iter().filter(|it| is_reported_online(world, *it, *id));
             online.any(|it| has_failed(world, it, *id) || !really_on(world, *id).contains(it))
         };
-        let groups: BTreeSet<GroupId> = match world.touched_since(&mut self.cursor) {
-            Some(touched) => touched.iter().copied().collect(),
-            None => {
-                self.by_group.clear();
-                model.groups.keys().copied().collect()
-            }
-        };
-        for group in groups {
+        let touched = world.roles_to_check(&mut self.cursor);
+        if touched.are_all {
+            self.by_group.clear();
+        }
+        for group in touched.roles {
             let resources = model.of_group(group).map(|(id, _)| id);
             match Vec::from_iter(resources.filter(has_stopped)) {
                 failed if failed.is_empty() => self.by_group.remove(&group),
