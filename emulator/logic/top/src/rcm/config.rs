@@ -1,8 +1,9 @@
 //! Keeps the typed model of groups and resources up to date with the cluster database (the hive).
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use base::Defaults;
+use base::{Defaults, GroupId};
 use middle::database::{Change, Hive, HiveChange};
 
 use super::model::{Model, ModelError, default_owners, is_model_key};
@@ -22,10 +23,9 @@ pub(crate) struct Config {
 
 /// The result of [`Config::reread`].
 pub(super) enum Reread {
-    /// Only DefaultOwner values differ. The model has been updated.
-    DefaultOwners,
-    /// The model is unchanged.
-    Same,
+    /// At most the policies of these groups differ. The model has been updated. After a mere
+    /// change of DefaultOwner, no group is listed.
+    Policies(BTreeSet<GroupId>),
     /// The new model, which the caller has to store.
     Changed {
         model: Box<Model>,
@@ -55,7 +55,7 @@ impl Config {
         if let Some(owners) = default_owners(&self.source, hive) {
             Arc::make_mut(&mut self.model).set_default_owners(owners);
             self.source = Arc::clone(hive);
-            return Reread::DefaultOwners;
+            return Reread::Policies(BTreeSet::new());
         }
         let read = match self.expected.take() {
             Some((source, model)) => model.reread(&source, hive),
@@ -67,9 +67,12 @@ impl Config {
         };
         let old_witness = witness_disk(&self.source);
         self.source = Arc::clone(hive);
-        match *model == *self.model {
-            true => Reread::Same,
-            false => Reread::Changed { model, old_witness },
+        match model.changed_policies(&self.model) {
+            Some(groups) if old_witness == witness_disk(hive) => {
+                self.model = model.into();
+                Reread::Policies(groups)
+            }
+            _ => Reread::Changed { model, old_witness },
         }
     }
 

@@ -164,12 +164,15 @@ impl Rcm {
         supervisor.follow_update(turn, update, is_reconfigured);
     }
 
-    /// Reads groups and resources from the database again. Returns false if nothing but
-    /// DefaultOwner values can have changed, and true otherwise, even if the model stays the same.
+    /// Reads groups and resources from the database again. Returns false if at most their policies
+    /// have changed.
     fn reload_model(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output>) -> bool {
         match self.config.reread(&cx.middle.hive) {
-            Reread::DefaultOwners => return false,
-            Reread::Same => {}
+            Reread::Policies(groups) => {
+                let (ref mut turn, supervisor, _) = self.parts(cx, out);
+                supervisor.adopt_policies(turn, groups);
+                return false;
+            }
             Reread::Changed { model, old_witness } => {
                 // Deleted network names must be cleaned up with their old settings, so do that
                 // before the model is replaced.

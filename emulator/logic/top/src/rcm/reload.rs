@@ -3,7 +3,7 @@
 //! The model is the typed form of the groups and resources in the cluster database. The object
 //! table is the cluster's replicated record of owners and states.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use base::{GroupId, ResourceId, ResourceState};
 
@@ -47,12 +47,27 @@ impl Supervisor {
             }
         }
         for id in groups {
-            for resource in self.groups.order_of(id) {
-                self.resources.adopt_resource(turn, id, resource);
-            }
-            self.groups.unsettled.insert(id);
+            self.adopt_group(turn, id);
         }
         self.remount(turn, disk_uses);
+    }
+
+    /// Updates the records to a model in which only the policies of these groups have changed.
+    pub(crate) fn adopt_policies(&mut self, turn: &mut Turn<'_, '_>, groups: BTreeSet<GroupId>) {
+        if !groups.is_empty() {
+            // The priority of a group decides which others it keeps offline.
+            self.groups.wake_conflicts();
+        }
+        for id in groups {
+            self.adopt_group(turn, id);
+        }
+    }
+
+    fn adopt_group(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
+        for resource in self.groups.order_of(id) {
+            self.resources.adopt_resource(turn, id, resource);
+        }
+        self.groups.unsettled.insert(id);
     }
 
     /// Releases and reacquires each disk whose use has changed, because a volume is marked as

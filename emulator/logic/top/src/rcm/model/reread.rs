@@ -1,6 +1,7 @@
 //! Updates the typed model of groups and resources from the cluster database (the hive)
 //! incrementally, because most updates touch only one group or resource.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use base::shared_map::Difference;
@@ -45,6 +46,35 @@ impl Model {
         }
     }
 
+    /// Returns the groups that differ from those of `before`, or `None` if more than policies
+    /// differ. A policy, such as PersistentState or RestartThreshold, cannot make a model invalid,
+    /// and does not change what the groups consist of or how they depend on each other.
+    #[must_use]
+    pub fn changed_policies(&self, before: &Self) -> Option<BTreeSet<GroupId>> {
+        let groups = before.groups.diff(&self.groups).map(|(id, old, new)| {
+            let (old, new) = old.zip(new)?;
+            let is_policy = old.name == new.name
+                && old.resources == new.resources
+                && old.anti_affinity == new.anti_affinity
+                && old.after == new.after;
+            is_policy.then_some(*id)
+        });
+        let resources = before.resources.diff(&self.resources).map(|(_, old, new)| {
+            let (old, new) = old.zip(new)?;
+            let is_policy = old.name == new.name
+                && old.group == new.group
+                && old.dependencies == new.dependencies
+                && old.parameters == new.parameters
+                // A plug-in is open on all its possible owners.
+                && (old.possible_owners == new.possible_owners || !new.parameters.is_plug_in());
+            is_policy.then_some(new.group)
+        });
+        let is_rest_equal = self.cluster == before.cluster
+            && self.types == before.types
+            && self.registered == before.registered;
+        is_rest_equal.then(|| groups.chain(resources).collect())?
+    }
+
     /// Returns the same as [`Self::read`] for `hive`, given that this model was read from `before`.
     ///
     /// # Errors
@@ -70,7 +100,7 @@ impl Model {
                 model.reread_key(hive, key)?;
             }
         }
-        if model.groups != self.groups || model.resources != self.resources {
+        if model.changed_policies(self).is_none() {
             model.validate().ok()?;
         }
         model.set_default_owners(owners);

@@ -289,6 +289,29 @@ fn reading_only_what_was_touched_gives_what_reading_all_does() {
 }
 
 #[test]
+fn only_policies_can_change_without_the_rest_of_the_model() {
+    let changed = |change: fn(&mut GroupSettings, &mut ResourceSettings)| {
+        let mut after = model();
+        let group = after.groups.get_mut(&GroupId(1)).unwrap();
+        change(group, after.resources.get_mut(&ResourceId(2)).unwrap());
+        after.changed_policies(&model()).map(Vec::from_iter)
+    };
+    let own = Some(vec![GroupId(1)]);
+    assert_eq!(changed(|_, _| {}), Some(Vec::new()));
+    assert_eq!(changed(|group, _| group.persistent_state = false), own);
+    assert_eq!(changed(|_, name| name.restart_threshold += 1), own);
+    assert_eq!(changed(|group, _| group.name.push('x')), None);
+    assert_eq!(changed(|group, _| group.resources.truncate(1)), None);
+    assert_eq!(
+        changed(|group, _| group.anti_affinity = vec!["a".into()]),
+        None
+    );
+    assert_eq!(changed(|_, name| name.dependencies.0.clear()), None);
+    assert_eq!(changed(|_, name| name.group = GroupId(2)), None);
+    assert_eq!(Model::default().changed_policies(&model()), None);
+}
+
+#[test]
 fn a_release_lists_only_its_own_types() {
     let model = Model::default();
     let lists = |generation, name| model.listed_types(generation).any(|it| it == name);

@@ -77,7 +77,7 @@ impl Supervisor {
         self.groups.witness.send_witness_state(turn);
     }
 
-    /// Acts on the changes of an update. `is_reconfigured`: the update has changed the model.
+    /// Acts on the changes of an update. `is_reconfigured`: it has changed more than policies.
     pub(crate) fn follow_update(
         &mut self,
         turn: &mut Turn<'_, '_>,
