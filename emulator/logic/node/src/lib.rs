@@ -22,4 +22,4 @@ pub use effect::Effect;
 pub use event::Event;
 pub use frame::{Frame, Payload};
 pub use machine::Node;
-pub use snapshot::NodeSnapshot;
+pub use snapshot::{DatabaseVersion, NodeSnapshot};

@@ -14,6 +14,10 @@ use middle::object::GroupRow;
 use middle::quorum::Tally;
 use top::eventlog::Events;
 
+/// Nodes whose versions are equal have equal cluster databases. The tag alone is not enough, because
+/// ForceQuorum can make two partitions count on from the same tag.
+pub type DatabaseVersion = (PaxosTag, Option<(ViewId, NodeSet)>);
+
 /// The state of one node at one instant.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeSnapshot {
@@ -68,4 +72,19 @@ pub struct NodeSnapshot {
     /// Whether the witness disk's copy of the database is loaded as the hive `0.Cluster` (reference
     /// section 7).
     pub witness_hive: bool,
+}
+
+impl NodeSnapshot {
+    /// Returns the version of [`Self::hive`].
+    #[must_use]
+    pub fn database_version(&self) -> DatabaseVersion {
+        (self.tag, self.view)
+    }
+
+    /// Returns [`Self::hive`] if it has this version. It shares most of its memory with the node's
+    /// next database, so comparing those two is much faster than comparing across nodes.
+    #[must_use]
+    pub fn database_at(&self, version: DatabaseVersion) -> Option<&Arc<Hive>> {
+        (self.ready && self.database_version() == version).then_some(&self.hive)
+    }
 }

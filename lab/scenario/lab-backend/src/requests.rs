@@ -10,7 +10,7 @@ use crate::log::WorldEvent;
 /// Sends a request to a node, and logs it. Without a running service there, no reply ever comes.
 pub fn ask(lab: &mut dyn Backend, node: NodeId, command: AdminCommand) -> RequestId {
     lab.record(WorldEvent::Asked(node, command.clone()));
-    lab.state_mut().plan.expect_changes(&command);
+    lab.untouched_state_mut().plan.expect_changes(&command);
     call(lab, node, command)
 }
 

@@ -11,6 +11,7 @@ pub mod command_line;
 mod error;
 mod fault_domains;
 mod files;
+mod follow;
 mod groups;
 mod names;
 mod probes;
@@ -20,7 +21,6 @@ mod replication;
 mod stations;
 mod storage;
 
-use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 use std::sync::Arc;
@@ -30,13 +30,13 @@ use base::{Defaults, Generation, NetworkId, NodeId, NodeSet, PaxosTag, ResourceI
 use lab_file::model::{AccessPoint, AssumedTimes, Directory, Lab, NodeKind};
 use middle::database::{Checkpoint, Hive, Value};
 use middle::settings::{NodeSettings, Settings};
-use top::api::AdminCommand;
 use top::api::private;
 use top::rcm::model::{GroupSettings, Model, ResourceSettings};
 use top::restype::{ResourceParameters, Runner};
 
 pub use error::PlanError;
 pub use files::WrittenShare;
+pub use follow::Followed;
 pub use names::Names;
 pub use probes::Probes;
 pub use products::Products;
@@ -291,94 +291,6 @@ impl Plan {
         resource: &lab_file::model::Resource,
     ) -> Result<ResourceSettings, PlanError> {
         groups::later_resource(self, lab, group, resource)
-    }
-
-    /// Enables [`Self::follow`] if this command changes objects or their properties, including
-    /// PersistentState. Until then, that method does nothing.
-    pub fn expect_changes(&mut self, command: &AdminCommand) {
-        let sets_property = matches!(
-            command,
-            AdminCommand::SetProperty { .. }
-                | AdminCommand::OnlineGroup { .. }
-                | AdminCommand::OfflineGroup { .. }
-                | AdminCommand::OnlineResource { .. }
-                | AdminCommand::OfflineResource { .. }
-        );
-        if command.changes_objects() || sets_property {
-            self.expect_any_change();
-        }
-    }
-
-    /// Enables [`Self::follow`], for a cluster database that may differ from the lab file.
-    pub fn expect_any_change(&mut self) {
-        self.followed.get_or_insert_default();
-    }
-
-    /// Updates groups, resources and settings from an active member's cluster database, to reflect
-    /// administrators' changes. Returns whether that database is newer than the last one.
-    pub fn follow(&mut self, hive: &Hive, tag: PaxosTag) -> bool {
-        if self.followed.is_none_or(|followed| tag <= followed) {
-            return false;
-        }
-        self.followed = Some(tag);
-        let read = match &self.model_source {
-            Some(source) => self.model.reread(source, hive),
-            None => Model::read(hive),
-        };
-        // If the database is inconsistent, keep the old model, as members do.
-        if let Ok(model) = read {
-            self.model_source = Some(hive.clone());
-            self.names.follow(&model);
-            let (pools, replicated) = (
-                self.products.pools.clone(),
-                self.products.replicated.clone(),
-            );
-            self.products = Arc::new(Products::of(&model, &self.names, pools, replicated));
-            self.model = model;
-            self.follow_settings(&Settings::read(hive));
-            self.probes = Arc::new(self.probes.with_ports(&self.model, hive));
-            for id in self.products.machines.keys() {
-                match top::rcm::memory_in(hive, &ResourceSettings::key(*id)) {
-                    Some(bytes) => self.memory.insert(*id, bytes),
-                    None => self.memory.remove(id),
-                };
-            }
-        }
-        true
-    }
-
-    /// Returns the groups and resources as a node with this database sees them. The node may be
-    /// behind the others, or in another partition after ForceQuorum.
-    #[must_use]
-    pub fn model_of(&self, hive: &Hive, tag: PaxosTag) -> Cow<'_, Model> {
-        let source = self.model_source.as_ref();
-        let other = source.filter(|_| self.followed != Some(tag));
-        let own = other.and_then(|source| self.model.reread(source, hive).ok());
-        own.map_or(Cow::Borrowed(&self.model), Cow::Owned)
-    }
-
-    /// Updates the settings that can change at run time: the witness, networks, added spare
-    /// servers, and the longest detection time.
-    fn follow_settings(&mut self, now: &Settings) {
-        let settings = &mut self.settings;
-        (settings.witness, settings.witness_endpoint) = (now.witness, now.witness_endpoint);
-
-        self.defaults.quorum_arbitration_time_max = now.quorum_arbitration_time_max;
-        self.witness_resource = top::rcm::witness_in(&self.model, now.witness);
-        for (id, network) in &mut settings.networks {
-            if let Some(now) = now.networks.get(id) {
-                network.role = now.role;
-                network.name.clone_from(&now.name);
-            }
-        }
-        for member in &mut self.members {
-            let added = member.spare.take_if(|_| now.nodes.contains_key(&member.id));
-            settings.nodes.extend(added.map(|it| (member.id, it)));
-        }
-        self.detection_max = self
-            .detection_max
-            .max(settings.detection_max())
-            .max(now.detection_max());
     }
 
     /// Returns the share or cloud account that the settings select as the witness endpoint. By

@@ -12,6 +12,7 @@ mod fault;
 mod hooks;
 mod injection;
 mod lookup;
+mod mark;
 mod operation;
 mod preconditions;
 mod products;
@@ -31,16 +32,17 @@ use std::time::Duration;
 
 pub use act::is_disruptive;
 pub use ask::{Of, Told, page_text};
-use base::{GroupId, NodeId, NodeSet, RequestId, ResourceId, Rng, Timestamp};
+use base::{NodeId, NodeSet, RequestId, ResourceId, Rng, Timestamp};
 pub use describe::Inquiry;
 use hooks::Hooks;
 pub use hooks::{SessionCopy, SessionHooks};
 pub use injection::Injection;
-use lab_backend::backend::{Backend, Stop, Unable};
+use lab_backend::backend::{Backend, Stop, TouchCursor, Unable};
 use lab_backend::faults;
 use lab_backend::log::Log;
 use lab_backend::observation::{Observation, Observer};
 use lab_file::model::Lab;
+pub use mark::Mark;
 pub use random::{Drawing, Drawn};
 pub use select::groups_of;
 pub(crate) use select::picks_group;
@@ -88,19 +90,6 @@ pub enum Unfit {
     Unable(#[from] Unable),
 }
 
-/// The state of the lab when the latest fault began.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Mark {
-    /// The time of the lab.
-    pub at: Timestamp,
-    /// The number of entries in the lab's log at that time.
-    pub entry: usize,
-    /// The owner of each group.
-    pub owners: BTreeMap<GroupId, NodeId>,
-    /// For each group that a step has moved since then, its owner before the latest move.
-    pub moved_from: BTreeMap<GroupId, NodeId>,
-}
-
 /// A fault that is in force.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Open {
@@ -125,6 +114,8 @@ pub struct Session<W: ?Sized = dyn Backend> {
     mark: Mark,
     /// No time has passed since `mark` was set.
     is_mark_current: bool,
+    /// How far [`Mark::moved_from`] has followed the owners of all groups.
+    moved_cursor: TouchCursor,
     health: BTreeMap<ResourceId, FaultId>,
     own_disks: BTreeMap<NodeId, FaultId>,
     settling: Settling,
@@ -166,6 +157,7 @@ impl<W: SessionHooks> Session<W> {
             open: Vec::new(),
             mark: Mark::default(),
             is_mark_current: false,
+            moved_cursor: TouchCursor::default(),
             health: BTreeMap::new(),
             own_disks: BTreeMap::new(),
             hooks: Hooks::of::<W>(),
@@ -240,18 +232,6 @@ impl Session {
         self.settling.note_repair(&self.world);
     }
 
-    /// Records the owners that `changed` and `unchanged` compare with until the first fault.
-    pub fn mark_start(&mut self) {
-        self.mark_mut().owners = self.owners();
-    }
-
-    fn owners(&self) -> BTreeMap<GroupId, NodeId> {
-        let (seen, groups) = (self.observer(), self.world.plan.model.groups.keys());
-        groups
-            .filter_map(|group| Some((*group, seen.group(*group).owner()?)))
-            .collect()
-    }
-
     /// Returns a copy of this session that runs on `world`, which is a copy of this session's
     /// backend.
     #[must_use]
@@ -265,6 +245,7 @@ impl Session {
             open: self.open.clone(),
             mark: self.mark.clone(),
             is_mark_current: self.is_mark_current,
+            moved_cursor: self.moved_cursor,
             health: self.health.clone(),
             own_disks: self.own_disks.clone(),
             settling: self.settling.clone(),
@@ -422,35 +403,6 @@ impl Session {
         self.open = open;
         for open in due {
             faults::heal(&mut self.world, open.id);
-        }
-    }
-
-    /// Records the current state as the [`Mark`], because a fault begins. Faults that begin
-    /// together share a mark.
-    fn set_mark(&mut self) {
-        if std::mem::replace(&mut self.is_mark_current, true) {
-            return self.mark_mut().moved_from.clear();
-        }
-        *self.mark_mut() = Mark {
-            at: self.world.now(),
-            entry: self.world.log.entries().len(),
-            owners: self.owners(),
-            moved_from: BTreeMap::new(),
-        };
-    }
-
-    /// Returns the mark for a change, after which claims about any role may have another value.
-    fn mark_mut(&mut self) -> &mut Mark {
-        self.world.untouched_state_mut().touch_all();
-        &mut self.mark
-    }
-
-    /// Records the owner of a group, because a step moves it.
-    fn mark_move(&mut self, group: &str) {
-        if let Ok(group) = self.group(group)
-            && let Some(owner) = self.observer().group(group).owner()
-        {
-            self.mark_mut().moved_from.insert(group, owner);
         }
     }
 }

@@ -17,10 +17,10 @@ use lab_environment::storage::DiskPaths;
 use lab_environment::tap::Tap;
 use lab_environment::{FaultId, MachineFault, RunState};
 use lab_file::model::AssumedTimes;
-use lab_plan::Plan;
+use lab_plan::{Followed, Plan};
 use middle::database::Hive;
 use middle::settings::{Witness, functional_level};
-use node::NodeSnapshot;
+use node::{DatabaseVersion, NodeSnapshot};
 use top::api::AdminCommand;
 
 use super::Unable;
@@ -87,6 +87,8 @@ pub struct LabState {
     /// A counter of observable changes.
     pub changes: u64,
     pub(super) touched: Touched,
+    /// The version of the cluster database that the plan was last updated from.
+    followed: Option<DatabaseVersion>,
     pub(crate) faults: ActiveFaults,
     /// The number of administrator requests so far.
     pub(crate) requests: u64,
@@ -125,6 +127,7 @@ impl LabState {
             errors: Vec::new(),
             changes: 0,
             touched: Touched::default(),
+            followed: None,
             faults: ActiveFaults::default(),
             requests: 0,
             products_wake_at: None,
@@ -249,9 +252,24 @@ impl LabState {
     pub fn follow(&mut self, snapshot: &NodeSnapshot) {
         self.changes += 1;
         self.outside.names_mut().follow(&snapshot.hive);
-        if is_active(snapshot) && self.plan.follow(&snapshot.hive, snapshot.tag) {
-            self.outside.set_memory_needs(&self.plan.memory);
-            self.touch_all();
+        if !is_active(snapshot) {
+            return;
+        }
+        let before = self
+            .snapshots
+            .get(snapshot.node.index())
+            .and_then(Option::as_ref);
+        let last = before.and_then(|it| Some(&**it.database_at(self.followed?)?));
+        let Some(followed) = self.plan.follow(&snapshot.hive, snapshot.tag, last) else {
+            return;
+        };
+        self.followed = Some(snapshot.database_version());
+        match followed {
+            Followed::Policies(roles) => roles.into_iter().for_each(|it| self.touch_role(it)),
+            Followed::Anything => {
+                self.outside.set_memory_needs(&self.plan.memory);
+                self.touch_all();
+            }
         }
     }
 

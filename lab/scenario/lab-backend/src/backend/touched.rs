@@ -1,7 +1,7 @@
 //! Records which roles may have changed, so that a reader of many roles looks only at those.
 //!
-//! A role is touched if its [observation](crate::observation), its [service](crate::serving) or its
-//! number of failovers may differ from before. Whatever goes through
+//! A role is touched if its [observation](crate::observation), its [service](crate::serving), its
+//! policies or its number of failovers may differ from before. Whatever goes through
 //! [`Backend::state_mut`](super::Backend::state_mut) touches all roles; only frequent changes of
 //! single roles are told apart. Real processes report at any time, so there all roles always count.
 

@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
-use base::PaxosTag;
 use middle::database::{Hive, Value};
+use node::DatabaseVersion;
 use top::rcm::model::Model;
 
 use super::{Change, Checker, Scene};
@@ -13,7 +13,7 @@ use super::{Change, Checker, Scene};
 #[derive(Clone, Debug, Default)]
 pub(super) struct References {
     /// The database that was checked last, with its groups and resources.
-    checked: Option<(PaxosTag, Arc<Hive>, Model)>,
+    checked: Option<(DatabaseVersion, Arc<Hive>, Model)>,
 }
 
 impl Checker for References {
@@ -30,12 +30,19 @@ impl Checker for References {
             return Ok(());
         };
         // Each version (tag) of the database is checked once, on the first member that reaches it.
-        if !new.ready || self.checked.as_ref().is_some_and(|it| new.tag <= it.0) {
+        let is_checked = matches!(self.checked, Some(((tag, _), ..)) if new.tag <= tag);
+        if !new.ready || is_checked {
             return Ok(());
         }
         let of_node = |what| format!("in the database of {}, {what}", scene.node(new.node));
         let (model, touched) = match &self.checked {
-            Some((_, old, model)) => (model.reread(old, &new.hive), new.hive.touched_since(old)),
+            Some((version, old, model)) => {
+                let own = scene
+                    .snapshot(new.node)
+                    .and_then(|it| it.database_at(*version));
+                let old = own.unwrap_or(old);
+                (model.reread(old, &new.hive), new.hive.touched_since(old))
+            }
             None => (Model::read(&new.hive), None),
         };
         let model = model.map_err(|error| of_node(error.to_string()))?;
@@ -43,7 +50,7 @@ impl Checker for References {
         for key in touched.unwrap_or_else(all) {
             check_key(&new.hive, &model, key).map_err(of_node)?;
         }
-        self.checked = Some((new.tag, Arc::clone(&new.hive), model));
+        self.checked = Some((new.database_version(), Arc::clone(&new.hive), model));
         Ok(())
     }
 }

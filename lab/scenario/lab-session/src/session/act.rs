@@ -24,7 +24,7 @@ impl Session {
         {
             self.mark_move(group);
         } else if crate::session::is_disruptive(action) {
-            self.mark_mut().moved_from = self.owners();
+            self.mark_all_moved();
         }
         let operations = match action {
             Action::Request {
