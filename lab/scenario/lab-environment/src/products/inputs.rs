@@ -70,7 +70,8 @@ pub(super) struct Turn<'a> {
     pub inputs: Inputs<'a>,
     pub now: Timestamp,
     pub faults: Vec<ProductFault>,
-    /// The node on which each resource of SQL Server was started last, while it runs there.
+    /// During the update of SQL Server: the node on which each of its resources was started last,
+    /// while it runs there.
     pub servers: BTreeMap<ResourceId, NodeId>,
     pub effects: Effects,
     pub deadline: Option<Timestamp>,

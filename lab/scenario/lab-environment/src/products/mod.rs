@@ -145,7 +145,7 @@ impl Products {
     pub fn take_touched(&mut self) -> BTreeSet<ResourceId> {
         let mut touched = std::mem::take(&mut self.touched);
         touched.extend(self.guests.take_touched());
-        touched.extend(self.sql.health.keys());
+        touched.extend(self.sql.take_touched());
         touched.extend(self.balancers.addresses());
         touched
     }
@@ -438,19 +438,8 @@ impl Products {
         self.seen = None;
         self.touched.insert(resource);
         self.balancers.set_running(node, resource, runs);
-        if let Some(health) = self.sql.health.get_mut(&resource) {
-            health.remove(&node);
-            health.extend(runs.then(|| (node, Health::default())));
-            self.sql
-                .servers
-                .retain(|id, host| (*id, *host) != (resource, node));
-            self.sql.servers.extend(runs.then_some((resource, node)));
-            if runs {
-                self.warm_ups.begin(resource, self.times.database_recovery);
-            }
-        }
-        if let Some(group) = self.sql.groups.get_mut(&resource) {
-            group.set_hosted(node, runs);
+        if self.sql.set_running(node, resource, runs) && runs {
+            self.warm_ups.begin(resource, self.times.database_recovery);
         }
         if let Some(guest) = self.guests.change(resource) {
             let boots = guest.boots();

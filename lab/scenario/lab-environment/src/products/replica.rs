@@ -1,8 +1,11 @@
 //! One replica of an availability group on one node.
 
+use std::sync::Arc;
+
 use base::{NodeId, ProductEvent, ResourceId};
 use lab_file::model::{ReplicaRole, ReplicaState, SqlFault};
 use lab_plan::products::SqlServer;
+use middle::database::Hive;
 use top::api::replicas::ReplicaRecord;
 
 use super::inputs::Turn;
@@ -16,6 +19,8 @@ pub(super) struct Replica {
     /// field, `authority`, identifies the ForceQuorum start that the node's cluster descends from.
     pub record: ReplicaRecord,
     pub authority: u64,
+    /// The database that `record` was read from.
+    source: Option<Arc<Hive>>,
     /// The latest term (the number of a primary's period in that role) that the cluster has
     /// recorded and that this replica has led or followed. It follows no primary of an earlier
     /// term.
@@ -48,7 +53,14 @@ impl Replica {
         turn: &Turn<'_>,
     ) {
         if let Some(snapshot) = (turn.inputs.snapshot)(node) {
-            self.record = ReplicaRecord::read(&snapshot.hive, id);
+            if self
+                .source
+                .as_ref()
+                .is_none_or(|it| !Arc::ptr_eq(it, &snapshot.hive))
+            {
+                self.record = ReplicaRecord::read(&snapshot.hive, id);
+                self.source = Some(Arc::clone(&snapshot.hive));
+            }
             let authority = snapshot.tag.authority();
             if std::mem::replace(&mut self.authority, authority) != authority {
                 self.known_term = 0;

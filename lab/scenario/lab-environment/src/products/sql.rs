@@ -1,6 +1,7 @@
 //! All SQL Server resources of a lab: availability groups and failover cluster instances.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use base::{NodeId, ResourceId};
@@ -21,15 +22,58 @@ pub(super) struct Sql {
     /// The node on which each resource was started last, while it runs there.
     pub servers: BTreeMap<ResourceId, NodeId>,
     pub starts: Starts,
+    /// The products that were planned at the last update.
+    planned: Arc<lab_plan::Products>,
+    /// The resources that have started since the last update, or had a fault then. The health of
+    /// any other instance can only change with a new fault.
+    due: BTreeSet<ResourceId>,
+    /// The resources that were updated since [`Self::take_touched`].
+    touched: BTreeSet<ResourceId>,
+}
+
+impl Sql {
+    /// Records that a resource has started or stopped on a node; returns whether it is SQL Server.
+    pub(super) fn set_running(&mut self, node: NodeId, resource: ResourceId, runs: bool) -> bool {
+        let Some(health) = self.health.get_mut(&resource) else {
+            return false;
+        };
+        health.remove(&node);
+        if runs {
+            health.insert(node, Health::default());
+            self.servers.insert(resource, node);
+            self.due.insert(resource);
+        } else if self.servers.get(&resource) == Some(&node) {
+            self.servers.remove(&resource);
+        }
+        if let Some(group) = self.groups.get_mut(&resource) {
+            group.set_hosted(node, runs);
+        }
+        true
+    }
+
+    /// Returns the resources that may have changed since the last call.
+    pub(super) fn take_touched(&mut self) -> BTreeSet<ResourceId> {
+        std::mem::take(&mut self.touched)
+    }
 }
 
 impl Product for Sql {
     fn update(&mut self, turn: &mut Turn<'_>) {
-        let servers = &turn.inputs.plan.products.sql;
-        turn.servers.clone_from(&self.servers);
-        self.health.retain(|id, _| servers.contains_key(id));
-        self.groups.retain(|id, _| servers.contains_key(id));
-        for (id, server) in servers {
+        let planned = &turn.inputs.plan.products;
+        let faulty = turn.faults.iter().filter_map(|fault| match fault {
+            ProductFault::Sql(resource, ..) => Some(*resource),
+            _ => None,
+        });
+        let mut due = std::mem::replace(&mut self.due, faulty.collect());
+        due.extend(self.due.iter().chain(self.groups.keys()));
+        if !Arc::ptr_eq(&self.planned, planned) {
+            self.planned = Arc::clone(planned);
+            self.health.retain(|id, _| planned.sql.contains_key(id));
+            self.groups.retain(|id, _| planned.sql.contains_key(id));
+            due.extend(planned.sql.keys());
+        }
+        turn.servers = std::mem::take(&mut self.servers);
+        for (id, server) in due.iter().filter_map(|it| planned.sql.get_key_value(it)) {
             if !server.replicas.is_empty() {
                 self.groups
                     .entry(*id)
@@ -40,6 +84,8 @@ impl Product for Sql {
                 health.update((*id, *node), server, turn);
             }
         }
+        self.servers = std::mem::take(&mut turn.servers);
+        self.touched.extend(due);
     }
 
     fn outage(&self, of: &Service<'_>, faults: &Faults) -> Option<String> {
