@@ -18,6 +18,8 @@ use crate::session::{groups_of, picks_group};
 pub struct Checked {
     /// The group at which the next check begins: the one that failed the last.
     blocker: Option<GroupId>,
+    /// What was false of that group, as long as it is not touched.
+    refutation: Option<String>,
     /// The groups of the claim that are not known to fit; `None` for all.
     open: Option<BTreeSet<GroupId>>,
     cursor: TouchCursor,
@@ -26,7 +28,7 @@ pub struct Checked {
 impl Checked {
     /// Makes the next check name the first group that does not fit.
     pub fn begin_at_first(&mut self) {
-        self.blocker = None;
+        (self.blocker, self.refutation) = (None, None);
     }
 }
 
@@ -34,26 +36,45 @@ impl Evaluator<'_> {
     pub(super) fn groups(&mut self, claim: &GroupClaim, checked: &mut Checked) -> Truth {
         let (plan, start) = (self.view.plan(), checked.blocker.unwrap_or(GroupId(0)));
         let is_local = !matches!(&claim.node, Some(NodeChange::Is(nodes)) if !is_fixed(nodes));
-        let touched = self.view.touched_since(&mut checked.cursor);
-        let open = match checked.open.take().zip(touched.filter(|_| is_local)) {
-            Some((mut open, touched)) => {
-                let picked = |it: &&GroupId| picks_group(plan, &claim.groups, **it);
-                open.extend(touched.iter().filter(picked));
-                open
+        let is_picked = |it: &GroupId| picks_group(plan, &claim.groups, *it);
+        let touched = self
+            .view
+            .touched_since(&mut checked.cursor)
+            .filter(|_| is_local);
+        match (&mut checked.open, touched) {
+            (Some(open), Some(touched)) => open.extend(touched.iter().copied().filter(is_picked)),
+            _ => checked.open = None,
+        }
+        match &checked.refutation {
+            Some(why) if touched.is_some_and(|it| !it.contains(&start)) => {
+                return refuted(why.clone());
             }
-            None => {
-                // While the same group does not fit, the others need not even be listed.
-                let blocker = checked.blocker;
-                let blocker = blocker.filter(|it| picks_group(plan, &claim.groups, *it));
-                blocker.map_or(Ok(()), |it| self.group(it, claim))?;
-                let all = groups_of(self.view.plan(), &claim.groups).map_err(unselected)?;
-                BTreeSet::from_iter(all)
+            _ => checked.refutation = None,
+        }
+        if checked.open.is_none() {
+            // While the same group does not fit, the others need not even be listed.
+            if let Some(blocker) = checked.blocker.filter(is_picked) {
+                self.check_group(blocker, claim, checked)?;
             }
-        };
-        let open = checked.open.insert(open);
-        while let Some(&group) = open.range(start..).next().or(open.first()) {
-            self.group(group, claim)
-                .inspect_err(|_| checked.blocker = Some(group))?;
+            let all = groups_of(self.view.plan(), &claim.groups).map_err(unselected)?;
+            checked.open = Some(BTreeSet::from_iter(all));
+        }
+        let next = |open: &BTreeSet<GroupId>| open.range(start..).next().or(open.first()).copied();
+        while let Some(group) = checked.open.as_ref().and_then(next) {
+            self.check_group(group, claim, checked)?;
+        }
+        Ok(())
+    }
+
+    /// Checks one group, and records the result.
+    fn check_group(&mut self, group: GroupId, claim: &GroupClaim, checked: &mut Checked) -> Truth {
+        self.group(group, claim).inspect_err(|mismatch| {
+            checked.blocker = Some(group);
+            if let Mismatch::False(why) = mismatch {
+                checked.refutation = Some(why.clone());
+            }
+        })?;
+        if let Some(open) = &mut checked.open {
             open.remove(&group);
         }
         Ok(())
