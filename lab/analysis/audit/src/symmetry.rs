@@ -5,18 +5,19 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use admin_api::Snapshot;
 use admin_api::snapshot::NodeInfo;
-use base::GroupId;
+use base::{GroupId, NodeId};
 use sim::World;
 use top::rcm::ResourceParameters;
 use top::rcm::model::{GroupSettings, Model, ResourceSettings};
+use top::restype::Runner;
 
 use crate::baseline::Baseline;
 use crate::failure::{Failure, FailureKind, Part};
 
-/// Of roles that differ only in their names, addresses and disks of one array, this many get a
-/// failure of their own resource. Each such failure simulates the whole cluster, so failing all
-/// would take quadratic time.
-const SIMILAR_MAX: usize = 16;
+/// In a cluster with more roles than this, only one of the roles that react alike gets a failure of
+/// its own resource. Each such failure simulates the whole cluster, so failing all would take
+/// quadratic time.
+const ALL_FAILED_MAX: usize = 32;
 
 /// A group, with the keys by which it is compared with others.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -35,7 +36,7 @@ pub(crate) struct Symmetry {
     classes: BTreeMap<String, usize>,
     /// The groups of each node. Between nodes of one class, groups at the same position correspond.
     groups: BTreeMap<String, Vec<GroupId>>,
-    /// For each role, its group id and the name of the first role with an equal `shape`.
+    /// For each role, its group id and the name of the role that is failed in its place.
     roles: BTreeMap<String, (GroupId, String)>,
 }
 
@@ -50,26 +51,24 @@ impl Symmetry {
             groups_by_owner(baseline, snapshot),
             named_nodes(baseline, snapshot),
         );
-        let (mut firsts, mut similar) = (BTreeMap::new(), BTreeMap::<String, usize>::new());
+        let (mut by_shape, mut by_likeness) = (BTreeMap::new(), BTreeMap::new());
+        let is_large = baseline.roles.len() > ALL_FAILED_MAX;
         for node in &snapshot.nodes {
             let owned = owned.remove(&node.name).unwrap_or_default();
             for group in &owned {
                 let Some(name) = baseline.roles.get(&group.id).map(|it| &it.name) else {
                     continue;
                 };
-                let count = similar.entry(group.likeness.clone()).or_default();
-                *count += 1;
-                let key = match is_off {
-                    true => format!("{:?}", group.id),
-                    false if *count > SIMILAR_MAX && !firsts.contains_key(&group.shape) => {
-                        format!("like {}", group.likeness)
-                    }
-                    false => group.shape.clone(),
-                };
-                let first = firsts.entry(key).or_insert(name);
+                let like = by_likeness.get(&group.likeness).filter(|_| is_large);
+                let known = by_shape.get(&group.shape).or(like).copied();
+                let first = known.filter(|_| !is_off).unwrap_or_else(|| {
+                    by_shape.insert(group.shape.clone(), name);
+                    by_likeness.insert(group.likeness.clone(), name);
+                    name
+                });
                 symmetry
                     .roles
-                    .insert(name.clone(), (group.id, (*first).clone()));
+                    .insert(name.clone(), (group.id, first.clone()));
             }
             let (shapes, groups): (Vec<String>, Vec<GroupId>) =
                 owned.into_iter().map(|it| (it.shape, it.id)).unzip();
@@ -241,9 +240,14 @@ fn groups_by_owner(baseline: &Baseline, snapshot: &Snapshot) -> BTreeMap<String,
     let grown = baseline.grown.iter().flat_map(|it| &it.lab.cluster.groups);
     let grown = BTreeMap::from_iter(grown.map(|group| (&group.name, group)));
     let mut owned = BTreeMap::<String, Vec<_>>::new();
-    let kind = |node: &NodeInfo| {
+    let mut numbers = BTreeMap::new();
+    let mut kind = |node: &NodeInfo| {
         let lacks_paths = baseline.pathless.contains(&node.name).then_some(node.id);
-        format!("{} {lacks_paths:?}", signature(node, baseline, snapshot))
+        let (key, next) = (
+            (signature(node, baseline, snapshot), lacks_paths),
+            numbers.len(),
+        );
+        *numbers.entry(key).or_insert(next)
     };
     let kinds = BTreeMap::from_iter(snapshot.nodes.iter().map(|it| (&it.name, kind(it))));
     let providers = plan.model.groups.values().flat_map(|it| &it.after);
@@ -273,16 +277,26 @@ fn groups_by_owner(baseline: &Baseline, snapshot: &Snapshot) -> BTreeMap<String,
             format!("{} {state}", key.unwrap_or_else(|| format!("{id:?}")))
         };
         let likeness = key(&|it| without_names(it, session.world()));
-        // Which node is preferred matters only as far as the nodes differ.
-        let preferred = settings.preferred_owners.iter().map(|node| {
-            let is_possible = plan.model.possible_owners(*id, plan.all()).contains(*node);
-            let kind = kinds.get(&plan.names.of_node(*node));
-            (kind, is_possible, seen.owner() == Some(*node))
-        });
+        // Which nodes are possible or preferred matters only as far as they differ for this group.
+        let possible = plan.model.possible_owners(*id, plan.all());
+        let describe = |node: NodeId| {
+            let mut resources = plan.model.of_group(*id);
+            let is_crowded = resources.any(|(it, _)| session.world().outside.is_crowded(node, it));
+            let kind = kinds.get(&plan.names.of_node(node));
+            (
+                kind,
+                is_crowded,
+                possible.contains(node),
+                seen.owner() == Some(node),
+            )
+        };
+        let preferred = Vec::from_iter(settings.preferred_owners.iter().copied().map(describe));
+        let mut possible = Vec::from_iter(possible.iter().map(describe));
+        possible.sort();
         let group = Owned {
             shape: key(&plain),
             id: *id,
-            likeness: format!("{likeness} {:?}", Vec::from_iter(preferred)),
+            likeness: format!("{likeness} {preferred:?} {possible:?}"),
         };
         if let Some(owner) = seen.owner() {
             let owner = plan.names.of_node(owner);
@@ -301,8 +315,8 @@ fn plain(it: &ResourceSettings) -> Option<String> {
     is_plain.then(|| format!("{:?}", (it.type_name(), it.parameters.service())))
 }
 
-/// Describes a resource without its names, its address and the number of its disk; `None` if other
-/// roles or copies depend on it.
+/// Describes a resource without its names, its address, its possible owners and the number of its
+/// disk; `None` if other roles or copies depend on it.
 fn without_names(it: &ResourceSettings, world: &World) -> Option<String> {
     use ResourceParameters as Of;
     let plan = &world.plan;
@@ -317,7 +331,10 @@ fn without_names(it: &ResourceSettings, world: &World) -> Option<String> {
         Of::FileServer { .. } | Of::FileShare { .. } => String::new(),
         Of::Hosted(hosted) if !it.kind().is_replicated() => {
             let service = it.parameters.service();
-            let values = hosted.values.iter().filter(|it| Some(&*it.1) != service);
+            let is_id =
+                |name: &str| matches!(hosted.runner(), Runner::Machine { id } if id == name);
+            let values = hosted.values.iter();
+            let values = values.filter(|(name, value)| !is_id(name) && Some(&**value) != service);
             let machines = plan.members.iter().map(|it| &it.machine);
             let installed =
                 machines.map(|it| service.is_some_and(|name| it.services.contains_key(name)));
@@ -325,11 +342,7 @@ fn without_names(it: &ResourceSettings, world: &World) -> Option<String> {
         }
         _ => return None,
     };
-    Some(format!(
-        "{} {:?} {particulars}",
-        it.type_name(),
-        it.possible_owners
-    ))
+    Some(format!("{} {particulars}", it.type_name()))
 }
 
 /// Returns a key of the policies of a group and its resources; `None` if `describe` has no key for

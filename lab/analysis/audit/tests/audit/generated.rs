@@ -350,16 +350,22 @@ fn failures_of_nodes_that_are_alike_are_played_once_and_end_as_if_each_was() {
 }
 
 #[test]
-fn of_many_similar_roles_some_fail_for_all_and_an_odd_one_for_itself() {
-    let role = |(name, number, policy)| {
+fn of_many_similar_roles_one_fails_for_all_and_an_odd_one_for_itself() {
+    let role = |(name, number, owners, policy)| {
         format!(
-            "    {name}: {{ resources: {{ ip: {{ type: ip-address, address: 10.1.0.{number} }}, \
+            "    {name}: {{ owners: {{ possible: [{owners}] }}, resources: {{ \
+             ip: {{ type: ip-address, address: 10.1.0.{number} }}, \
              app: {{ type: generic-service, service: {name}, depends: ip{policy} }} }} }}\n"
         )
     };
-    let similar = (101..=130).map(|number| (format!("r{number}"), number, ""));
-    let odd = ("odd".to_owned(), 131, ", RestartAction: 0");
-    let roles: String = similar.chain([odd]).map(role).collect();
+    let owners = ["n1, n2", "n2, n3", "n1, n3", "n1, n2, n3"];
+    let similar = (101..=140).zip(owners.into_iter().cycle());
+    let similar = similar.map(|(number, owners)| (format!("r{number}"), number, owners, ""));
+    let odd = [
+        ("odd-policy".to_owned(), 141, "n1, n2", ", RestartAction: 0"),
+        ("odd-owner".to_owned(), 142, "n2", ""),
+    ];
+    let roles: String = similar.chain(odd).map(role).collect();
     let text = format!(
         "lab: 6\nname: similar\nnetworks: {{ lan: {{ subnet: 10.1.0.0/24 }} }}\n\
          nodes: {{ \"n[1-3]\": {{ networks: [lan] }} }}\ncluster:\n  name: CLU1\n  \
@@ -370,15 +376,14 @@ fn of_many_similar_roles_some_fail_for_all_and_an_odd_one_for_itself() {
     let report = audit.unwrap().report;
     let failures = report.failures.iter();
     let failures = Vec::from_iter(failures.filter(|it| it.kind == audit::FailureKind::Resource));
-    assert_eq!(failures.len(), 31);
-    assert!(failures.iter().filter(|it| it.played).count() <= 16 + 3 + 1);
+    assert_eq!(failures.len(), 42);
+    // Roles with two owners run on n1 and n2, those with three on n1; and two are odd.
+    assert_eq!(failures.iter().filter(|it| it.played).count(), 2 + 1 + 2);
     for failure in failures {
         let role = failure.failure.split(' ').nth(4).unwrap();
-        assert_eq!(failure.does_harm(), role == "odd", "{failure:?}");
-        assert!(
-            role == "odd" || failure.outages.keys().eq([role]),
-            "{failure:?}"
-        );
+        let is_odd = role.starts_with("odd");
+        assert_eq!(failure.does_harm(), is_odd, "{failure:?}");
+        assert!(is_odd || failure.outages.keys().eq([role]), "{failure:?}");
     }
 }
 
