@@ -21,12 +21,13 @@ SMALL, LARGE, GROWTH_MAX = 400, 4000, 15
 NODES, LUNS = 8, 200
 # A short command is repeated until it has taken this many seconds, and its best run counts.
 ENOUGH = 1.0
-FAULTS = {
+STEPS = {
     "power loss": "fault: { node: n1, do: power-off }",
     "pulled cable": "fault: { nic: n1/lan, do: down, for: 1m }",
     "drain": "{ do: drain, node: n1 }",
     "reboot": "fault: { node: n1, do: reboot }",
     "frozen node": "fault: { node: n1, do: freeze, for: 1m }",
+    "new priority": '{ do: set, role: "r*", property: Priority, value: 3000 }',
 }
 PIPELINES = """$ErrorActionPreference = 'Stop'
 $null = Get-ClusterResource | Get-ClusterOwnerNode
@@ -36,6 +37,7 @@ $null = Get-ClusterGroup | Get-ClusterResource
 LISTED = {
     "guests": ["Virtual Machine", "Virtual Machine Configuration"],
     "file servers": ["IP Address", "Network Name", "Physical Disk", "File Server"],
+    "SQL Servers": ["IP Address", "Network Name", "Physical Disk", "SQL Server"],
     "services": ["Generic Service"],
 }
 
@@ -54,11 +56,12 @@ def resources(kind: str, number: int) -> str:
         return f"vm: {{ type: virtual-machine, volume: volumes{number % 4}/csv }}"
     if kind == "services":
         return "svc: { type: generic-service, service: app }"
+    server = "sql-server" if kind == "SQL Servers" else "file-server"
     return (
         f"ip: {{ type: ip-address, address: 10.1.{10 + number // 250}.{1 + number % 250} }}, "
         f"name: {{ type: network-name, name: FS{number}, depends: ip }}, "
         f"disk: {{ type: physical-disk, lun: san{number // LUNS}/d{number % LUNS + 1} }}, "
-        "server: { type: file-server, depends: disk and name }"
+        f"server: {{ type: {server}, depends: disk and name }}"
     )
 
 
@@ -68,8 +71,9 @@ def lab(kind: str, count: int, step: str) -> str:
     if kind == "guests":
         volume = "csv: {{ type: cluster-shared-volume, lun: san0/d{} }}"
         roles |= {f"volumes{it}": volume.format(it + 1) for it in range(4)}
-    array = f'{{ kind: iscsi, luns: {{ "d[1-{LUNS if kind == "file servers" else 4}]": 1GiB }} }}'
-    arrays = range(-(-count // LUNS) if kind == "file servers" else 1)
+    has_disks = kind in ("file servers", "SQL Servers")
+    array = f'{{ kind: iscsi, luns: {{ "d[1-{LUNS if has_disks else 4}]": 1GiB }} }}'
+    arrays = range(-(-count // LUNS) if has_disks else 1)
     online = '  - expect: { role: "r*", is: online, within: 2h }\n'
     Path("growth.lab.yaml").write_text(
         "lab: 6\nname: growth\nnetworks: { lan: { subnet: 10.1.0.0/16 } }\n"
@@ -143,7 +147,7 @@ def of_listing(words: list[str], kind: str, count: int) -> Cost:
 def of_why(program: str, kind: str, count: int) -> Cost:
     """Measures `why` on the cluster logs of a power loss."""
     shutil.rmtree("logs", ignore_errors=True)
-    file = lab(kind, count, FAULTS["power loss"])
+    file = lab(kind, count, STEPS["power loss"])
     once([program, "run", file, "--report", "logs", "--windows-logs"])
     return measure([program, "why", *map(str, Path("logs").glob("*_cluster.log"))], (0, 1))
 
@@ -160,9 +164,9 @@ def of_cmdlets(program: str, kind: str, count: int) -> Cost:
 
 def tasks(program: str) -> Iterator[tuple[str, Callable[[str, int], Cost]]]:
     """The tasks by name; each takes a kind of role and a count."""
-    loss, reports = FAULTS["power loss"], ["--report", "report", "--html", "run.html"]
+    loss, reports = STEPS["power loss"], ["--report", "report", "--html", "run.html"]
     yield "check", partial(of_lab, [program, "check"], loss)
-    for name, step in FAULTS.items():
+    for name, step in STEPS.items():
         yield f"run, {name}", partial(of_lab, [program, "run"], step)
     yield "run, with reports", partial(of_lab, [program, "run", *reports], loss)
     yield "import", partial(of_listing, [program, "import"])
