@@ -257,6 +257,15 @@ def a_link_of_the_fourth_version_opens(suite: Suite) -> None:
         check(page.texts("#history li button") == ["1:00", "0:03"], page.texts("#history li"))
 
 
+def a_link_of_the_fifth_version_opens(suite: Suite) -> None:
+    """As 0.3.0 wrote it, 20 s after a move and a power loss."""
+    with suite.served() as address, open("fixtures/released/link-5.txt", encoding="utf-8") as file:
+        page = suite.open(address + file.read().strip())
+        page.sees("#list", "fs1OnlineFile Servern2")
+        page.sees("[data-node=n1] .state", "off")
+        check(page.texts("#history li button") == ["0:05", "0:03"], page.texts("#history li"))
+
+
 def a_running_lab_reconnects(suite: Suite) -> None:
     def loses_contact() -> None:
         page.sees("#lost-contact", "is lost")
@@ -312,5 +321,5 @@ CASES = [
     new_names_are_followed, quorum_is_judged_by_the_cluster, the_builder_takes_labs_with_variables,
     findings_and_logs_say_what_they_are, forms_offer_only_what_can_work,
     nodes_and_the_cluster_come_to_an_end, a_link_of_the_fourth_version_opens,
-    unfinished_text_outlasts_a_reload,
+    a_link_of_the_fifth_version_opens, unfinished_text_outlasts_a_reload,
 ]

@@ -209,9 +209,12 @@ fn hand_in_is_graded() {
 }
 
 #[test]
-fn hand_in_with_hints_is_graded() {
-    let rows = json(&["lessons", "grade", "fixtures/released/hand-in-3.json"]);
-    assert!(rows[0]["right"] == true && rows[0]["hints"] == 0, "{rows}");
+fn hand_ins_with_hints_and_with_a_rewind_are_graded() {
+    for version in [3, 4] {
+        let file = format!("fixtures/released/hand-in-{version}.json");
+        let rows = json(&["lessons", "grade", &file]);
+        assert!(rows[0]["right"] == true && rows[0]["hints"] == 0, "{rows}");
+    }
 }
 
 #[test]
