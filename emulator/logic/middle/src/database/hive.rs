@@ -263,8 +263,9 @@ impl Hive {
 
     /// Returns the changes that turn this hive into `other`.
     pub fn changes_to<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = HiveChange> + 'a {
-        let gone = self.keys.iter().flat_map(move |(key, values)| {
-            let kept = other.keys.get(key);
+        let differences = || self.keys.diff(&other.keys);
+        let known = differences().filter_map(|(key, old, new)| Some((key, old?, new)));
+        let gone = known.flat_map(|(key, values, kept)| {
             let lost = values
                 .iter()
                 .filter(move |(name, _)| kept.is_some_and(|kept| kept.get(name).is_none()));
@@ -276,8 +277,8 @@ impl Hive {
             let deleted = kept.is_none().then_some(HiveChange::DeleteKey { key });
             deleted.into_iter().chain(lost)
         });
-        let set = other.keys.iter().flat_map(move |(key, values)| {
-            let known = self.keys.get(key);
+        let kept = differences().filter_map(|(key, old, new)| Some((key, old, new?)));
+        let set = kept.flat_map(|(key, known, values)| {
             let new = values.iter().filter(move |(name, value)| {
                 known.and_then(|known| known.get(name)) != Some(*value)
             });

@@ -123,7 +123,7 @@ fn claim(
 /// Returns the changes that turn the cluster database into `hive`, if the groups and resources in
 /// `hive` are valid and within the limits.
 pub(crate) fn changes_to(turn: &Turn<'_, '_>, hive: &Hive) -> Result<Vec<Change>, Refusal> {
-    let model = Model::read(hive).map_err(|error| {
+    let model = turn.config.model_of(hive).map_err(|error| {
         let reason = error.to_string();
         Refusal(code_of(&error), reason)
     })?;
