@@ -252,6 +252,15 @@ fn groups_by_owner(baseline: &Baseline, snapshot: &Snapshot) -> BTreeMap<String,
     let kinds = BTreeMap::from_iter(snapshot.nodes.iter().map(|it| (&it.name, kind(it))));
     let providers = plan.model.groups.values().flat_map(|it| &it.after);
     let providers = BTreeSet::from_iter(providers.map(|it| it.group));
+    // The number of groups of each anti-affinity class on each node.
+    let mut members = BTreeMap::<_, usize>::new();
+    for (id, settings) in &plan.model.groups {
+        for class in &settings.anti_affinity {
+            *members
+                .entry((class, observer.group(*id).owner()))
+                .or_default() += 1;
+        }
+    }
     for (id, settings) in &plan.model.groups {
         let seen = observer.group(*id);
         let steering = ["PreferredSite", "ResiliencyPeriod"]
@@ -269,34 +278,41 @@ fn groups_by_owner(baseline: &Baseline, snapshot: &Snapshot) -> BTreeMap<String,
         let is_role = baseline.roles.contains_key(id);
         let sizes = Vec::from_iter(sizes);
         let state = format!("{:?}", (seen.state, steering, sizes, in_use, is_role));
-        let is_tied = !settings.anti_affinity.is_empty()
-            || !settings.after.is_empty()
-            || providers.contains(id);
-        let key = |describe: &dyn Fn(&ResourceSettings) -> Option<String>| {
-            let key = shape(&plan.model, *id, settings, describe).filter(|_| !is_tied);
+        let key = |describe: &dyn Fn(&ResourceSettings) -> Option<String>, is_unique: bool| {
+            let key = shape(&plan.model, *id, settings, describe).filter(|_| !is_unique);
             format!("{} {state}", key.unwrap_or_else(|| format!("{id:?}")))
         };
-        let likeness = key(&|it| without_names(it, session.world()));
+        let is_provider = providers.contains(id);
+        let is_tied =
+            is_provider || !settings.anti_affinity.is_empty() || !settings.after.is_empty();
+        let likeness = key(&|it| without_names(it, session.world()), is_provider);
         // Which nodes are possible or preferred matters only as far as they differ for this group.
         let possible = plan.model.possible_owners(*id, plan.all());
         let describe = |node: NodeId| {
             let mut resources = plan.model.of_group(*id);
             let is_crowded = resources.any(|(it, _)| session.world().outside.is_crowded(node, it));
             let kind = kinds.get(&plan.names.of_node(node));
+            let is_owner = seen.owner() == Some(node);
+            let of_class = |class| members.get(&(class, Some(node))).copied().unwrap_or(0);
+            let has_rival = settings
+                .anti_affinity
+                .iter()
+                .any(|it| of_class(it) > usize::from(is_owner));
             (
                 kind,
                 is_crowded,
+                has_rival,
                 possible.contains(node),
-                seen.owner() == Some(node),
+                is_owner,
             )
         };
         let preferred = Vec::from_iter(settings.preferred_owners.iter().copied().map(describe));
         let mut possible = Vec::from_iter(possible.iter().map(describe));
         possible.sort();
         let group = Owned {
-            shape: key(&plain),
+            shape: key(&plain, is_tied),
             id: *id,
-            likeness: format!("{likeness} {preferred:?} {possible:?}"),
+            likeness: format!("{likeness} {preferred:?} {possible:?} {:?}", settings.after),
         };
         if let Some(owner) = seen.owner() {
             let owner = plan.names.of_node(owner);

@@ -388,6 +388,36 @@ fn of_many_similar_roles_one_fails_for_all_and_an_odd_one_for_itself() {
 }
 
 #[test]
+fn of_many_roles_with_anti_affinity_the_one_without_a_free_node_fails_for_itself() {
+    let role = |name: String, class: &str, owners: &str| {
+        format!(
+            "    {name}: {{ anti-affinity: [{class}], owners: {{ possible: [{owners}] }}, \
+             resources: {{ app: {{ type: generic-service, service: app }} }} }}\n"
+        )
+    };
+    let pair = |number: usize| {
+        let (class, other) = (format!("c{number}"), if number == 20 { "n2" } else { "n3" });
+        role(format!("a{number}"), &class, "n1, n2") + &role(format!("b{number}"), &class, other)
+    };
+    let text = format!(
+        "lab: 6\nname: pairs\nnetworks: {{ lan: {{ subnet: 10.1.0.0/24 }} }}\n\
+         nodes: {{ \"n[1-3]\": {{ networks: [lan] }} }}\ncluster:\n  name: CLU1\n  \
+         ClusterEnforcedAntiAffinity: 1\n  roles:\n{}",
+        String::from_iter((1..=20).map(pair))
+    );
+    let subject = audit::Subject::of_lab(&lab(&text)).unwrap();
+    let audit = audit::Audit::of(&subject, &Options::default(), &|_, _, _| {});
+    let failures = audit.unwrap().report.failures.into_iter();
+    let failures = Vec::from_iter(failures.filter(|it| it.failure.contains("resource of a")));
+    let harmful = failures.iter().filter(|it| it.does_harm());
+    assert_eq!(
+        Vec::from_iter(harmful.map(|it| &it.failure)),
+        ["the main resource of a20 fails"]
+    );
+    assert_eq!(failures.iter().filter(|it| it.played).count(), 2);
+}
+
+#[test]
 fn the_boot_of_a_large_cluster_counts_as_assumed_time() {
     let text = "lab: 6\nname: many\nnetworks: { lan: { subnet: 10.1.0.0/24 } }\n\
         nodes: { \"n[1-3]\": { networks: [lan] } }\ncluster:\n  name: CLU1\n  \
