@@ -19,8 +19,8 @@ pub(crate) use guess::{letters, meant, mistyped, surely_meant};
 pub(crate) use keys::{WITH_PROPERTIES, respell_record};
 pub(crate) use overlay::make_room;
 pub(crate) use properties::{
-    Reader, as_other_property, instead_of_property, private_names, sets_none, use_keys,
-    use_keys_in_steps,
+    Reader, as_other_property, instead_of_property, private_names, property_names, sets_none,
+    use_keys, use_keys_in_steps,
 };
 pub(crate) use references::{complete_volumes, respell_references};
 pub(crate) use share::{UNC_PATTERN, declare_witnesses, is_unc_path};

@@ -1,6 +1,8 @@
 //! Converts Windows property names, as in `SameSubnetThreshold: 10`, to the equivalent lab file
 //! keys, such as `heartbeat.same-subnet.missed`.
 
+use std::collections::BTreeSet;
+
 use base::property::{InLab, NONE, Owner, Property, Unset};
 use base::restype::ResourceKind;
 
@@ -210,18 +212,25 @@ fn is_camel_case(name: &str) -> bool {
     name.chars().skip(1).any(char::is_uppercase) && name.contains(char::is_lowercase)
 }
 
+/// The objects whose properties a lab file can have, with their tables.
+const OWNERS: [(&str, Table); 5] = [
+    ("the cluster", CLUSTER),
+    ("a node", NODE),
+    ("a network", NETWORK),
+    ("a role", GROUP),
+    ("a resource", RESOURCE),
+];
+
+/// Returns the names of properties that cannot be taken for keys, each once.
+pub(crate) fn property_names() -> BTreeSet<&'static str> {
+    let names = OWNERS.iter().flat_map(|it| it.1.rows()).map(|it| it.0);
+    names.filter(|it| is_camel_case(it)).collect()
+}
+
 /// Returns a hint for an unknown key that is a mistyped or misplaced property.
 pub(crate) fn instead_of_property(key: &str) -> Option<String> {
-    let tables = [
-        ("the cluster", CLUSTER),
-        ("a node", NODE),
-        ("a network", NETWORK),
-        ("a role", GROUP),
-        ("a resource", RESOURCE),
-    ];
-    let names = tables.iter().flat_map(|it| it.1.rows()).map(|it| it.0);
-    let name = nearest(key, names.filter(|it| is_camel_case(it)))?;
-    let (owner, _) = tables.iter().find(|it| it.1.of(name).next().is_some())?;
+    let name = nearest(key, property_names())?;
+    let (owner, _) = OWNERS.iter().find(|it| it.1.of(name).next().is_some())?;
     Some(if name == key {
         format!("it is a property of {owner}; write it there")
     } else {

@@ -116,6 +116,7 @@ impl Decoder<'_> {
         let is_written = self.source.slice(key.span) == text;
         problem.edits.extend(
             only_slip(text, &Vec::from_iter(words.iter().map(String::as_str)))
+                .or_else(|| only_slip(text, &Vec::from_iter(spelling::property_names())))
                 .filter(|_| is_written)
                 .map(|it| TextEdit {
                     span: key.span,

@@ -123,3 +123,10 @@ fn nothing_is_offered_where_the_meaning_is_open_or_a_comment_would_go() {
         assert_eq!(checked.corrected(), None, "{step}");
     }
 }
+
+#[test]
+fn a_slip_in_the_name_of_a_property_is_corrected() {
+    let with = |name: &str| LAB.replace("  name: C1\n", &format!("  name: C1\n  {name}: 15\n"));
+    let [slip, right] = ["SameSubnetTreshold", "SameSubnetThreshold"].map(with);
+    assert_eq!(corrected(&slip), right);
+}
