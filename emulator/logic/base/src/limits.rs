@@ -26,7 +26,8 @@ pub const MULTICASTS_KEPT_MAX: usize = 1_000;
 pub const MESSAGES_BACKLOG_MAX: usize = 16_384;
 /// The largest number of global updates that wait for the lock on one node.
 pub const PROPOSALS_MAX: usize = 4_096;
-/// The largest number of log records between two checkpoints of the database.
+/// The largest number of log records that wait to be written, and of those between two checkpoints
+/// of a small database.
 pub const LOG_RECORDS_MAX: usize = 256;
 
 const _: () = assert!(NODES_MAX <= 64, "NodeSet is a u64");

@@ -14,6 +14,9 @@ use crate::database::Update;
 /// acknowledgement of an update.
 const RECHECK_INTERVAL: Duration = Duration::from_millis(250);
 
+/// The log of a large hive may have one record for this many keys.
+const KEYS_PER_RECORD: usize = 4;
+
 impl Database {
     /// Prepares an update. This implies the commit of the previous one.
     pub(super) fn prepare(&mut self, update: Update, out: &mut Outbox<Output>) {
@@ -141,7 +144,9 @@ impl Database {
         }
         self.publish(out);
         out.push(Output::Applied { update });
-        if self.records >= LOG_RECORDS_MAX && self.pending.is_empty() {
+        // A checkpoint takes time in proportion to the hive, so a large hive gets a longer log.
+        let records_max = LOG_RECORDS_MAX.max(self.replica.hive.keys().len() / KEYS_PER_RECORD);
+        if self.records >= records_max && self.pending.is_empty() {
             let replica = self.replica.clone();
             self.checkpoint(&replica, Pending::Checkpoint, out);
         }
