@@ -14,8 +14,8 @@ use middle::object::GroupRow;
 use middle::quorum::Tally;
 use top::eventlog::Events;
 
-/// Nodes whose versions are equal have equal cluster databases. The tag alone is not enough, because
-/// ForceQuorum can make two partitions count on from the same tag.
+/// Nodes whose versions are equal have equal cluster databases. The tag alone is not enough,
+/// because ForceQuorum can make two partitions count on from the same tag.
 pub type DatabaseVersion = (PaxosTag, Option<(ViewId, NodeSet)>);
 
 /// The state of one node at one instant.

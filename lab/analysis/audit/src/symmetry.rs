@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use admin_api::Snapshot;
 use admin_api::snapshot::NodeInfo;
 use base::{GroupId, NodeId};
+use lab_backend::observation::Observer;
 use sim::World;
 use top::rcm::ResourceParameters;
 use top::rcm::model::{GroupSettings, Model, ResourceSettings};
@@ -228,6 +229,65 @@ fn named_nodes(baseline: &Baseline, snapshot: &Snapshot) -> Vec<String> {
         .collect()
 }
 
+/// The nodes, as places for a group to fail over to.
+struct Destinations<'a> {
+    world: &'a World,
+    /// A number for each node, equal for nodes of one kind.
+    kinds: BTreeMap<&'a String, usize>,
+    /// The number of groups of each anti-affinity class on each node.
+    members: BTreeMap<(&'a String, Option<NodeId>), usize>,
+}
+
+impl<'a> Destinations<'a> {
+    fn of(baseline: &Baseline, snapshot: &'a Snapshot, world: &'a World) -> Self {
+        let (mut numbers, mut kinds) = (BTreeMap::new(), BTreeMap::new());
+        for node in &snapshot.nodes {
+            let lacks_paths = baseline.pathless.contains(&node.name).then_some(node.id);
+            let key = (signature(node, baseline, snapshot), lacks_paths);
+            let next = numbers.len();
+            kinds.insert(&node.name, *numbers.entry(key).or_insert(next));
+        }
+        let (observer, mut members) = (Observer::of(world), BTreeMap::new());
+        for (id, settings) in &world.plan.model.groups {
+            for class in &settings.anti_affinity {
+                let owner = observer.group(*id).owner();
+                *members.entry((class, owner)).or_default() += 1;
+            }
+        }
+        Self {
+            world,
+            kinds,
+            members,
+        }
+    }
+
+    /// Describes the preferred and possible owners of a group, as far as they differ for it.
+    fn describe(&self, id: GroupId, settings: &GroupSettings, owner: Option<NodeId>) -> String {
+        let plan = &self.world.plan;
+        let possible = plan.model.possible_owners(id, plan.all());
+        let describe = |node: NodeId| {
+            let mut resources = plan.model.of_group(id);
+            let is_crowded = resources.any(|(it, _)| self.world.outside.is_crowded(node, it));
+            let kind = self.kinds.get(&plan.names.of_node(node));
+            let is_owner = owner == Some(node);
+            let count = |class| self.members.get(&(class, Some(node))).copied().unwrap_or(0);
+            let mut classes = settings.anti_affinity.iter();
+            let has_rival = classes.any(|it| count(it) > usize::from(is_owner));
+            (
+                kind,
+                is_crowded,
+                has_rival,
+                possible.contains(node),
+                is_owner,
+            )
+        };
+        let preferred = Vec::from_iter(settings.preferred_owners.iter().copied().map(describe));
+        let mut possible = Vec::from_iter(possible.iter().map(describe));
+        possible.sort();
+        format!("{preferred:?} {possible:?}")
+    }
+}
+
 /// Returns the groups of each node, sorted by shape.
 fn groups_by_owner(baseline: &Baseline, snapshot: &Snapshot) -> BTreeMap<String, Vec<Owned>> {
     let session = baseline.session();
@@ -240,27 +300,9 @@ fn groups_by_owner(baseline: &Baseline, snapshot: &Snapshot) -> BTreeMap<String,
     let grown = baseline.grown.iter().flat_map(|it| &it.lab.cluster.groups);
     let grown = BTreeMap::from_iter(grown.map(|group| (&group.name, group)));
     let mut owned = BTreeMap::<String, Vec<_>>::new();
-    let mut numbers = BTreeMap::new();
-    let mut kind = |node: &NodeInfo| {
-        let lacks_paths = baseline.pathless.contains(&node.name).then_some(node.id);
-        let (key, next) = (
-            (signature(node, baseline, snapshot), lacks_paths),
-            numbers.len(),
-        );
-        *numbers.entry(key).or_insert(next)
-    };
-    let kinds = BTreeMap::from_iter(snapshot.nodes.iter().map(|it| (&it.name, kind(it))));
+    let nodes = Destinations::of(baseline, snapshot, session.world());
     let providers = plan.model.groups.values().flat_map(|it| &it.after);
     let providers = BTreeSet::from_iter(providers.map(|it| it.group));
-    // The number of groups of each anti-affinity class on each node.
-    let mut members = BTreeMap::<_, usize>::new();
-    for (id, settings) in &plan.model.groups {
-        for class in &settings.anti_affinity {
-            *members
-                .entry((class, observer.group(*id).owner()))
-                .or_default() += 1;
-        }
-    }
     for (id, settings) in &plan.model.groups {
         let seen = observer.group(*id);
         let steering = ["PreferredSite", "ResiliencyPeriod"]
@@ -286,33 +328,11 @@ fn groups_by_owner(baseline: &Baseline, snapshot: &Snapshot) -> BTreeMap<String,
         let is_tied =
             is_provider || !settings.anti_affinity.is_empty() || !settings.after.is_empty();
         let likeness = key(&|it| without_names(it, session.world()), is_provider);
-        // Which nodes are possible or preferred matters only as far as they differ for this group.
-        let possible = plan.model.possible_owners(*id, plan.all());
-        let describe = |node: NodeId| {
-            let mut resources = plan.model.of_group(*id);
-            let is_crowded = resources.any(|(it, _)| session.world().outside.is_crowded(node, it));
-            let kind = kinds.get(&plan.names.of_node(node));
-            let is_owner = seen.owner() == Some(node);
-            let of_class = |class| members.get(&(class, Some(node))).copied().unwrap_or(0);
-            let has_rival = settings
-                .anti_affinity
-                .iter()
-                .any(|it| of_class(it) > usize::from(is_owner));
-            (
-                kind,
-                is_crowded,
-                has_rival,
-                possible.contains(node),
-                is_owner,
-            )
-        };
-        let preferred = Vec::from_iter(settings.preferred_owners.iter().copied().map(describe));
-        let mut possible = Vec::from_iter(possible.iter().map(describe));
-        possible.sort();
+        let owners = nodes.describe(*id, settings, seen.owner());
         let group = Owned {
             shape: key(&plain, is_tied),
             id: *id,
-            likeness: format!("{likeness} {preferred:?} {possible:?} {:?}", settings.after),
+            likeness: format!("{likeness} {owners} {:?}", settings.after),
         };
         if let Some(owner) = seen.owner() {
             let owner = plan.names.of_node(owner);

@@ -9,10 +9,13 @@ use lab_plan::{Machine, Plan};
 use rhs::launch::User;
 use rhs::launch::mounts::View;
 use rustix::fs::{Access, access};
-use scsi_target::UNITS_MAX;
 
 use crate::holder::Holder;
 use crate::{Backend, binds, cgroup, docker, every_machine, external, mounts, ports};
+
+/// The number of LUNs that one emulated iSCSI target has room for. It repeats
+/// `scsi_target::UNITS_MAX`, because this crate may not import the target.
+const LUNS_MAX: u16 = 256;
 
 /// Lists what this computer lacks for a lab, each with advice. `ours` is the `looksalive` program,
 /// and `folder` is the lab's folder or the one that will hold it.
@@ -47,11 +50,10 @@ pub fn missing(plan: &Plan, backend: Backend, ours: &Path, folder: &Path) -> Vec
     let for_disks = of_disks(plan, backend, ours, folder).err();
     missing.extend(for_disks.map(|why| format!("`mount` is not available here: {why}")));
     let is_emulated = |it: &&lab_plan::Disk| plan.arrays[it.array].external.is_none();
-    let mut emulated = plan.disks.iter().filter(is_emulated);
-    if let Some(disk) = emulated.find(|it| usize::from(it.lun) >= UNITS_MAX) {
+    if let Some(disk) = (plan.disks.iter().filter(is_emulated)).find(|it| it.lun >= LUNS_MAX) {
         let array = &plan.arrays[disk.array].name;
         missing.insert(format!(
-            "array `{array}` has more than {UNITS_MAX} LUNs, the limit outside the simulator; \
+            "array `{array}` has more than {LUNS_MAX} LUNs, the limit outside the simulator; \
              spread them over several arrays"
         ));
     }
