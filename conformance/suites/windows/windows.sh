@@ -40,7 +40,10 @@ x86_64-w64-mingw32-gcc -Wall -Wextra -Werror -o "$system/WindowsPowerShell/v1.0/
 mkdir -p "$WINEPREFIX/dosdevices/unc/localhost"
 ln -s / "$WINEPREFIX/dosdevices/unc/localhost/z\$"
 # Its state belongs below %LOCALAPPDATA%.
-printf '#!/bin/sh\nunset LOOKSALIVE_STATE\nexec wine "%s" "$@"\n' "$exe" >"$folder/looksalive"
+# With random addresses, about one start of Wine 8 in 5,000 fails, because its heap lies where
+# Windows has the shared user data.
+printf '#!/bin/sh\nunset LOOKSALIVE_STATE\nexec setarch -R wine "%s" "$@"\n' "$exe" \
+    >"$folder/looksalive"
 chmod +x "$folder/looksalive"
 
 outputs() {
