@@ -47,17 +47,17 @@ impl Plan {
     /// Updates groups, resources and settings from an active member's cluster database, to reflect
     /// administrators' changes. Returns `None` unless that database is newer than the last one.
     /// `last` is the same member's copy of the last one, if known.
-    pub fn follow(&mut self, hive: &Hive, tag: PaxosTag, last: Option<&Hive>) -> Option<Followed> {
+    pub fn follow(&mut self, hive: &Hive, tag: PaxosTag, last: Option<Hive>) -> Option<Followed> {
         self.followed.filter(|followed| tag > *followed)?;
         self.followed = Some(tag);
-        self.model_source = last.cloned().or(self.model_source.take());
+        self.model_source = last.or(self.model_source.take());
         let read = match &self.model_source {
             Some(source) => self.model.reread(source, hive),
-            None => Model::read(hive),
+            None => Model::read(hive).map(|model| (model, None)),
         };
         // If the database is inconsistent, keep the old model, as members do.
-        let model = read.ok()?;
-        let policies = self.changed_policies(&model, hive);
+        let (model, policies) = read.ok()?;
+        let policies = policies.filter(|groups| self.affects_only_model(groups, &model, hive));
         (self.model, self.model_source) = (model, Some(hive.clone()));
         if let Some(groups) = policies {
             return Some(Followed::Policies(groups));
@@ -79,10 +79,12 @@ impl Plan {
         Some(Followed::Anything)
     }
 
-    /// Returns the groups in which a newer database and its model differ, or `None` if a part of
-    /// the plan other than the model may be affected.
-    fn changed_policies(&self, model: &Model, hive: &Hive) -> Option<BTreeSet<GroupId>> {
-        let source = self.model_source.as_ref()?;
+    /// Returns whether a newer database, whose model differs in the policies of `groups`, leaves
+    /// the other parts of the plan as they are.
+    fn affects_only_model(&self, groups: &BTreeSet<GroupId>, model: &Model, hive: &Hive) -> bool {
+        let Some(source) = &self.model_source else {
+            return false;
+        };
         let has_policies = |key: &&str| {
             let object = key
                 .strip_prefix("Groups\\")
@@ -90,15 +92,13 @@ impl Plan {
             object.is_some_and(|it| !it.contains('\\'))
                 && memory_in(hive, key) == memory_in(source, key)
         };
-        hive.touched_since(source)
-            .filter(|keys| keys.iter().all(has_policies))?;
-        let groups = model.changed_policies(&self.model)?;
+        let touched = hive.touched_since(source);
         // The replicas of an availability group follow from the owners of SQL Server roles.
         let sql = &self.products.sql;
         let mut resources = groups.iter().flat_map(|it| model.of_group(*it));
         let affects_replicas = resources.any(|(id, _)| sql.contains_key(&id))
             && sql.values().any(|it| !it.replicas.is_empty());
-        (!affects_replicas).then_some(groups)
+        touched.is_some_and(|keys| keys.iter().all(has_policies)) && !affects_replicas
     }
 
     /// Returns the groups and resources as a node with this database sees them. The node may be
@@ -108,7 +108,7 @@ impl Plan {
         let source = self.model_source.as_ref();
         let other = source.filter(|_| self.followed != Some(tag));
         let own = other.and_then(|source| self.model.reread(source, hive).ok());
-        own.map_or(Cow::Borrowed(&self.model), Cow::Owned)
+        own.map_or(Cow::Borrowed(&self.model), |(model, _)| Cow::Owned(model))
     }
 
     /// Updates the settings that can change at run time: the witness, networks, added spare

@@ -178,8 +178,8 @@ pub struct Plan {
     pub needs_nics: Option<&'static str>,
     /// The mapping between ids and names.
     pub names: Names,
-    /// The tag of the database that `model` was last updated from; `None` until an administrator
-    /// changes groups or resources.
+    /// The newest tag that [`Self::follow`] has seen, even of an inconsistent database; `None`
+    /// until an administrator changes groups or resources.
     followed: Option<PaxosTag>,
     /// The database that `model` was last updated from, if any.
     model_source: Option<Hive>,

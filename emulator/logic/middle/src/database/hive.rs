@@ -261,37 +261,29 @@ impl Hive {
             .is_some_and(|keys| keys.into_iter().all(is_of_object))
     }
 
-    /// Returns the changes that turn this hive into `other`.
-    pub fn changes_to<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = HiveChange> + 'a {
-        let differences = || self.keys.diff(&other.keys);
-        let known = differences().filter_map(|(key, old, new)| Some((key, old?, new)));
-        let gone = known.flat_map(|(key, values, kept)| {
-            let lost = values
-                .iter()
-                .filter(move |(name, _)| kept.is_some_and(|kept| kept.get(name).is_none()));
-            let lost = lost.map(|(name, _)| HiveChange::Unset {
-                key: key.to_string(),
-                name: name.to_owned(),
-            });
-            let key = key.to_string();
-            let deleted = kept.is_none().then_some(HiveChange::DeleteKey { key });
-            deleted.into_iter().chain(lost)
-        });
-        let kept = differences().filter_map(|(key, old, new)| Some((key, old, new?)));
-        let set = kept.flat_map(|(key, known, values)| {
-            let new = values.iter().filter(move |(name, value)| {
-                known.and_then(|known| known.get(name)) != Some(*value)
-            });
-            let new = new.map(|(name, value)| HiveChange::Set {
-                key: key.to_string(),
-                name: name.to_owned(),
-                value: value.clone(),
-            });
-            let key = key.to_string();
-            let made = known.is_none().then_some(HiveChange::Create { key });
-            made.into_iter().chain(new)
-        });
-        gone.chain(set)
+    /// Returns the changes that turn this hive into `other`. Deletions come first, because deleting
+    /// a key also deletes other keys.
+    pub fn changes_to(&self, other: &Self) -> impl Iterator<Item = HiveChange> + use<> {
+        let (mut gone, mut set) = (Vec::new(), Vec::new());
+        for (path, old, new) in self.keys.diff(&other.keys) {
+            let key = || path.to_string();
+            gone.extend(new.is_none().then(|| HiveChange::DeleteKey { key: key() }));
+            set.extend(old.is_none().then(|| HiveChange::Create { key: key() }));
+            let Some(new) = new else { continue };
+            for (name, _) in old.into_iter().flat_map(Values::iter) {
+                if new.get(name).is_none() {
+                    let (key, name) = (key(), name.to_owned());
+                    gone.push(HiveChange::Unset { key, name });
+                }
+            }
+            for (name, value) in new.iter() {
+                if old.and_then(|old| old.get(name)) != Some(value) {
+                    let (key, name, value) = (key(), name.to_owned(), value.clone());
+                    set.push(HiveChange::Set { key, name, value });
+                }
+            }
+        }
+        gone.into_iter().chain(set)
     }
 
     /// Returns all keys with their values, for encoding and comparison.

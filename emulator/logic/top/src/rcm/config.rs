@@ -58,16 +58,16 @@ impl Config {
             return Reread::Policies(BTreeSet::new());
         }
         let read = match self.expected.take() {
-            Some((source, model)) => model.reread(&source, hive),
-            None => self.model_of(hive),
+            Some((source, model)) => model.reread(&source, hive).map(|(it, _)| (it, None)),
+            None => self.model.reread(&self.source, hive),
         };
-        let model = match read {
-            Ok(model) => Box::new(model),
+        let (model, policies) = match read {
+            Ok((model, policies)) => (Box::new(model), policies),
             Err(error) => return Reread::Invalid(error),
         };
         let old_witness = witness_disk(&self.source);
         self.source = Arc::clone(hive);
-        match model.changed_policies(&self.model) {
+        match policies {
             Some(groups) if old_witness == witness_disk(hive) => {
                 self.model = model.into();
                 Reread::Policies(groups)
@@ -78,7 +78,7 @@ impl Config {
 
     /// Returns the model of another hive, reusing the parts that are unchanged.
     pub(super) fn model_of(&self, hive: &Hive) -> Result<Model, ModelError> {
-        self.model.reread(&self.source, hive)
+        Ok(self.model.reread(&self.source, hive)?.0)
     }
 }
 

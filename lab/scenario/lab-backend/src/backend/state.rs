@@ -255,11 +255,8 @@ impl LabState {
         if !is_active(snapshot) {
             return;
         }
-        let before = self
-            .snapshots
-            .get(snapshot.node.index())
-            .and_then(Option::as_ref);
-        let last = before.and_then(|it| Some(&**it.database_at(self.followed?)?));
+        let before = self.snapshot(snapshot.node);
+        let last = before.and_then(|it| it.database_at(self.followed?).map(|it| Hive::clone(it)));
         let Some(followed) = self.plan.follow(&snapshot.hive, snapshot.tag, last) else {
             return;
         };

@@ -39,6 +39,19 @@ pub struct RolesToCheck {
     pub are_all: bool,
 }
 
+impl RolesToCheck {
+    /// Returns the roles that may have changed, and those of `known` that may have been deleted.
+    pub fn with_deleted<'a>(
+        mut self,
+        known: impl Iterator<Item = &'a GroupId>,
+    ) -> BTreeSet<GroupId> {
+        if self.are_all {
+            self.roles.extend(known);
+        }
+        self.roles
+    }
+}
+
 impl LabState {
     /// Returns the roles that were touched since the last call with this cursor, some of them
     /// repeatedly; `None` if any role may have changed.

@@ -41,7 +41,8 @@ impl Checker for References {
                     .snapshot(new.node)
                     .and_then(|it| it.database_at(*version));
                 let old = own.unwrap_or(old);
-                (model.reread(old, &new.hive), new.hive.touched_since(old))
+                let model = model.reread(old, &new.hive).map(|(model, _)| model);
+                (model, new.hive.touched_since(old))
             }
             None => (Model::read(&new.hive), None),
         };

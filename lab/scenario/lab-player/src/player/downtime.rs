@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use admin_api::RoleDowntime;
 use base::{GroupId, Period, Timestamp};
-use lab_backend::backend::{Backend, RolesToCheck, TouchCursor};
+use lab_backend::backend::{Backend, TouchCursor};
 use lab_backend::serving;
 use lab_file::model::core::{AVAILABLE_STORAGE, CORE_GROUP};
 
@@ -113,10 +113,8 @@ impl Downtime {
                         && resources.all(|(_, it)| it.persistent_state != Some(false)))
             })
         };
-        let RolesToCheck { mut roles, are_all } = world.roles_to_check(&mut self.cursor);
-        if are_all {
-            roles.extend(self.served.iter().chain(self.down_since.keys()));
-        }
+        let known = self.served.iter().chain(self.down_since.keys());
+        let roles = world.roles_to_check(&mut self.cursor).with_deleted(known);
         let (wanted, unwanted): (Vec<_>, Vec<_>) = roles.into_iter().partition(is_wanted);
         for role in unwanted {
             self.served.remove(&role);

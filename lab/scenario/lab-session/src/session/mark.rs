@@ -4,7 +4,6 @@
 use std::collections::BTreeMap;
 
 use base::{GroupId, NodeId, Timestamp};
-use lab_backend::backend::RolesToCheck;
 
 use super::Session;
 
@@ -65,11 +64,8 @@ impl Session {
 
     /// Records the owners of all groups, because a step may move any of them.
     pub(super) fn mark_all_moved(&mut self) {
-        let RolesToCheck { mut roles, are_all } = self.world.roles_to_check(&mut self.moved_cursor);
-        if are_all {
-            roles.extend(self.mark.moved_from.keys());
-        }
-        for group in roles {
+        let roles = self.world.roles_to_check(&mut self.moved_cursor);
+        for group in roles.with_deleted(self.mark.moved_from.keys()) {
             let exists = self.world.plan.model.groups.contains_key(&group);
             let owner = exists.then(|| self.observer().group(group).owner());
             self.set_moved_from(group, owner.flatten());

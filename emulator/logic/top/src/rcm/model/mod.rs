@@ -26,6 +26,7 @@ use middle::database::Hive;
 
 pub use cluster::ClusterPolicy;
 pub use group::{ColdStart, Failback, GroupDependency, GroupSettings, Priority};
+pub use reread::ChangedPolicies;
 pub(crate) use reread::{default_owners, is_model_key};
 pub use resource::{ResourceSettings, RestartAction};
 pub use types::{Registration, TypeSettings};

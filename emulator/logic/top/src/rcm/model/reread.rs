@@ -12,6 +12,11 @@ use super::{ClusterPolicy, GroupSettings, Model, ModelError, ResourceSettings, g
 
 const DEFAULT_OWNER: &str = "DefaultOwner";
 
+/// The groups whose policies differ between two models, or `None` if more than policies differ. A
+/// policy, such as PersistentState or RestartThreshold, cannot make a model invalid, and does not
+/// change what the groups consist of or how they depend on each other.
+pub type ChangedPolicies = Option<BTreeSet<GroupId>>;
+
 /// Returns the changed DefaultOwner values, or `None` if anything else has changed too. This
 /// shortcut pays because every move changes DefaultOwner, and it is safe because no DefaultOwner
 /// can make a model invalid.
@@ -46,11 +51,8 @@ impl Model {
         }
     }
 
-    /// Returns the groups that differ from those of `before`, or `None` if more than policies
-    /// differ. A policy, such as PersistentState or RestartThreshold, cannot make a model invalid,
-    /// and does not change what the groups consist of or how they depend on each other.
-    #[must_use]
-    pub fn changed_policies(&self, before: &Self) -> Option<BTreeSet<GroupId>> {
+    /// Compares this model with an earlier one.
+    pub(super) fn changed_policies(&self, before: &Self) -> ChangedPolicies {
         let groups = before.groups.diff(&self.groups).map(|(id, old, new)| {
             let (old, new) = old.zip(new)?;
             let is_policy = old.name == new.name
@@ -75,17 +77,28 @@ impl Model {
         is_rest_equal.then(|| groups.chain(resources).collect())?
     }
 
-    /// Returns the same as [`Self::read`] for `hive`, given that this model was read from `before`.
+    /// Returns the same as [`Self::read`] for `hive`, given that this model was read from `before`,
+    /// and how the result differs from this model.
     ///
     /// # Errors
     /// As [`Self::read`].
-    pub fn reread(&self, before: &Hive, hive: &Hive) -> Result<Self, ModelError> {
-        self.updated(before, hive)
-            .map_or_else(|| Self::read(hive), Ok)
+    pub fn reread(
+        &self,
+        before: &Hive,
+        hive: &Hive,
+    ) -> Result<(Self, ChangedPolicies), ModelError> {
+        let updated = self.updated(before, hive);
+        let is_validated = updated.is_none();
+        let model = updated.map_or_else(|| Self::read(hive), Ok)?;
+        let policies = model.changed_policies(self);
+        if policies.is_none() && !is_validated {
+            model.validate()?;
+        }
+        Ok((model, policies))
     }
 
-    /// Rereads only the changed keys. Returns `None` if the whole hive has to be read, for example
-    /// because keys were added or deleted.
+    /// Rereads only the changed keys, without validating the result. Returns `None` if the whole
+    /// hive has to be read, for example because keys were added or deleted.
     fn updated(&self, before: &Hive, hive: &Hive) -> Option<Self> {
         if generation(before) != generation(hive) {
             return None;
@@ -99,9 +112,6 @@ impl Model {
                 old.and(new)?;
                 model.reread_key(hive, key)?;
             }
-        }
-        if model.changed_policies(self).is_none() {
-            model.validate().ok()?;
         }
         model.set_default_owners(owners);
         Some(model)

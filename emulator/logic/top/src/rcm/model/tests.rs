@@ -281,7 +281,7 @@ fn reading_only_what_was_touched_gives_what_reading_all_does() {
         let mut hive = before.clone();
         hive.set(key, name, Value::Dword(7));
         assert_eq!(
-            known.reread(&before, &hive),
+            known.reread(&before, &hive).map(|it| it.0),
             Model::read(&hive),
             "{key}: {name}"
         );
