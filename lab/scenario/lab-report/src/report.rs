@@ -67,7 +67,7 @@ impl Verdict {
 /// a phase that did not occur is absent.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]
 pub struct Phases {
-    /// The time from the fault until a node detected the lost owner or the failed resource.
+    /// The time from the fault until a node detected the lost owner, or else the failed resource.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub detection: Option<Millis>,
     /// The time until the survivors had agreed on a view.

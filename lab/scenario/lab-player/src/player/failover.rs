@@ -134,8 +134,11 @@ impl Move<'_> {
         let next = self.next_move();
         let after = &self.entries[self.place..];
         let after = &after[..after.partition_point(|entry| entry.at <= next)];
-        let detected = first(before, |entry| self.is_symptom(entry));
         let viewed = first(before, |entry| self.is_view(entry));
+        // A regroup begins when the owner is missed, even if its resources failed long before.
+        let missed = first(before, |entry| self.is_owner_missed(entry));
+        let missed = missed.filter(|at| Some(*at) <= viewed);
+        let detected = missed.or_else(|| first(before, |entry| self.is_symptom(entry)));
         let held = last(before, |entry| self.is_quorum(entry)).filter(|_| viewed.is_some());
         let online = first(after, |entry| self.is_online(entry));
         let until = online.unwrap_or(next);
@@ -232,7 +235,6 @@ impl Move<'_> {
             return false;
         };
         match notice {
-            Notice::PeerLost { peer, .. } => *peer == self.from && *node != self.from,
             Notice::LooksAliveFailed { resource }
             | Notice::IsAliveFailed { resource }
             | Notice::EntryPointTimedOut { resource, .. }
@@ -242,8 +244,13 @@ impl Move<'_> {
                 ..
             } => *node == self.from && self.has(*resource),
             Notice::DiskLost { disk } => *node == self.from && self.disks().any(|it| it == *disk),
-            _ => false,
+            _ => self.is_owner_missed(entry),
         }
+    }
+
+    fn is_owner_missed(&self, entry: &Entry) -> bool {
+        matches!(&entry.what, What::Notice(node, Notice::PeerLost { peer, .. })
+            if *peer == self.from && *node != self.from)
     }
 
     fn is_view(&self, entry: &Entry) -> bool {

@@ -258,6 +258,26 @@ fn the_phases_of_a_failover_add_up_to_its_total() {
 }
 
 #[test]
+fn detection_lasts_until_the_owner_is_missed_even_if_its_resources_fail_earlier() {
+    for fault in [
+        "nic: n1/lan, do: down",
+        "resource: fs1/disk, do: stuck-io, on: n1",
+    ] {
+        let report = run(&format!(
+            "  - {{ do: move, role: fs1, to: n2 }}
+  - {{ do: move, role: fs1, to: n1 }}
+  - fault: {{ {fault} }}
+  - expect: {{ role: fs1, is: online, node: changed, within: 40m }}
+"
+        ));
+        let last = report.failovers.iter().rfind(|it| it.group == "fs1");
+        let phases = last.unwrap().phases;
+        assert!(phases.detection.unwrap().0 >= 20_000.0, "{phases:?}");
+        assert!(phases.regroup.unwrap().0 < 2_000.0, "{phases:?}");
+    }
+}
+
+#[test]
 fn the_wait_for_a_lost_owner_is_a_phase_that_the_prediction_leaves_out() {
     let text = include_str!("../../../../../../topologies/two-node-disk-witness.lab.yaml");
     let mut lab = lab_file::check("first", text.as_bytes()).lab.unwrap();
