@@ -345,7 +345,7 @@ fn page_of(recording: &Recording) -> anyhow::Result<String> {
         inside: MODULE.filter(|_| recording.report.backend == "sim"),
         ..Contents::default()
     };
-    Ok(during("writing the page", || html::page(&contents))?)
+    Ok(during("writing the recording", || html::page(&contents))?)
 }
 
 /// Plays a lab as a lesson, asking its questions on the terminal.
@@ -367,7 +367,7 @@ pub(crate) fn play_session(
     if !session.world().info.is_simulated {
         return play_printing(session, seed, recorded, &output::error_text);
     }
-    with_line("playing", |line| {
+    with_line("running", |line| {
         let print = |text: &str| line.suspend(|| output::error_text(text));
         play_printing(session, seed, recorded, &print)
     })

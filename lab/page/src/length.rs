@@ -12,8 +12,8 @@ pub(crate) fn check(lab: &Lab) -> Result<(), String> {
     match ends(lab).find(|(_, end)| *end > LENGTH_MAX) {
         None => Ok(()),
         Some((step, _)) => Err(format!(
-            "the lab:{}: with this step the scenario takes more than 24h, the limit of a page; \
-             shorten it, or play it with `looksalive run`",
+            "the lab:{}: with this step the scenario takes more than 24h, the console's limit; \
+             shorten it, or use `looksalive run`",
             step.position
         )),
     }

@@ -90,7 +90,7 @@ async function playChanged(lab, acts) {
   if (!acts.length) return { wanted, run, note: "" };
   if ("error" in run) return { ...await playChanged(lab, []), note: "Your clicks did not fit any more, and were removed." };
   const failed = run.outcomes.filter((it) => it.error).length;
-  return { wanted, run, note: `Your clicks in the picture were played again${failed ? `, and ${failed} failed` : ""}; “Clear the scenario” removes them.` };
+  return { wanted, run, note: `Your clicks in the picture were repeated${failed ? `, and ${failed} failed` : ""}; “Clear the scenario” removes them.` };
 }
 
 /** @type {(draft: Draft, acts: Act[]) => Promise<void>} */

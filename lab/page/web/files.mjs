@@ -20,7 +20,7 @@ export function filesOf(pasted, form) {
  */
 export async function encoded(files, command) {
   if (files.reduce((sum, it) => sum + it.size, 0) > BYTES_MAX) {
-    return `The page takes at most ${BYTES_MAX >> 20} MiB; ${command} takes more.`;
+    return `The console takes at most ${BYTES_MAX >> 20} MiB; ${command} takes more.`;
   }
   const read = async (/** @type {File} */ it) => ({ name: it.name, base64: toBase64(new Uint8Array(await it.arrayBuffer())) });
   return Promise.all(files.map(read)).catch(() => "This cannot be read. Drop the files themselves, not their folder.");

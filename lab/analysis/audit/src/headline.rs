@@ -140,7 +140,7 @@ impl Report {
             .find(|it| it.kind == NoteKind::Inconclusive);
         match doubt {
             _ if !self.differences.is_empty() => {
-                "the lab is not in the state of the cluster, so no failure was played".to_owned()
+                "the lab is not in the state of the cluster, so no failure was tried".to_owned()
             }
             _ if !questions.is_empty() => format!(
                 "it is not known {}",

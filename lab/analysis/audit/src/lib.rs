@@ -163,7 +163,7 @@ impl Audit {
         let all = failure::all(baseline, options.pairs);
         let symmetry = Symmetry::of(baseline, options.exhaustive);
         let (distinct, classes) = symmetry.classify(&all);
-        let outcomes = in_parallel(&distinct, ("playing failures", progress), |it| {
+        let outcomes = in_parallel(&distinct, ("simulating failures", progress), |it| {
             trial::worst(baseline, it)
         })?;
         let diagnosis = Diagnosis::of(

@@ -133,9 +133,11 @@ fn does_harm(
     let distinct = Symmetry::of(&baseline, options.exhaustive)
         .classify(&failures)
         .0;
-    let outcomes = in_parallel(&distinct, ("playing what is not listed", progress), |it| {
-        trial::worst(&baseline, it)
-    })?;
+    let outcomes = in_parallel(
+        &distinct,
+        ("simulating what is not listed", progress),
+        |it| trial::worst(&baseline, it),
+    )?;
     // Harm that the report has was accepted, or else nothing would be played here.
     let is_new = |(failure, outcome): (&&Failure, &Outcome)| {
         let words = failure.words(Some(subject));

@@ -79,7 +79,7 @@ impl Import {
         };
         self.destination.write(&text)?;
         if self.plan.test_plan {
-            output::error(&during("playing the plan", || prediction::of(&text)));
+            output::error(&during("simulating the plan", || prediction::of(&text)));
         }
         Ok(Ok(()))
     }

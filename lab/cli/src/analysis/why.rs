@@ -130,7 +130,7 @@ impl Why {
             files::write(
                 path,
                 Kind::Page,
-                during("writing the page", || report.html()),
+                during("writing the report", || report.html()),
             )?;
         }
         if let Some(folder) = self.report.as_deref().map(Folder) {

@@ -3,7 +3,7 @@
 /// Stubs that find no running lab.
 pub(crate) mod live {
     pub(crate) fn watched(_: Option<&str>) -> anyhow::Result<crate::open::Watched> {
-        anyhow::bail!(crate::missing::lacks("the page of a running lab"))
+        anyhow::bail!(crate::missing::lacks("the console of a running lab"))
     }
 
     pub(crate) fn names() -> Vec<String> {

@@ -38,8 +38,8 @@ pub(super) fn refusal(folder: &Folder, request: &Request) -> anyhow::Result<Opti
         _ => false,
     };
     Ok((!is_allowed).then_some(
-        "this could start a program on this computer, so the page cannot \
-                        do it; use `looksalive pwsh` or `looksalive cluster`",
+        "this could start a program on this computer, so the console cannot do it; \
+         use `looksalive pwsh` or `looksalive cluster`",
     ))
 }
 

@@ -121,7 +121,7 @@ impl Replay {
         let (began, steps) = (self.session.world().now(), act.steps(&self.session)?);
         if began + act.wait() > Timestamp::ZERO + LENGTH_MAX {
             return Err(format!(
-                "a lab on the page runs for at most {}; undo a wait, or start it again",
+                "a lab in the console runs for at most {}; undo a wait, or start it again",
                 lab_file::span_text(LENGTH_MAX)
             ));
         }

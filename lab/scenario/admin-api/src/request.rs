@@ -112,7 +112,7 @@ api! {
         },
         /// The ticket that a student works on in this lab. Answered by `ticket`.
         Ticket {
-            /// Also play its test, on a copy of the lab.
+            /// Also run its test, on a copy of the lab.
             #[serde(default)]
             grade: bool,
         },

@@ -65,7 +65,7 @@ api! {
         },
         /// The lab's ticket, if it has one.
         Ticket { ticket: Option<TicketInfo> },
-        /// Frames for the page of this version; their format is not part of the API.
+        /// Frames for the console of this version; their format is not part of the API.
         Recording { recording: serde_json::Value },
     }
 

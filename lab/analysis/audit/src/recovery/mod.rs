@@ -223,7 +223,7 @@ impl Attempt<'_, '_> {
     /// # Errors
     /// The copy cannot play the command, or lacks an object of it.
     pub fn act(&mut self, action: &Action) -> Result<Option<String>, Error> {
-        let unplayable = || Error::Lab("the copy cannot play it".to_owned());
+        let unplayable = || Error::Lab("the copy cannot simulate it".to_owned());
         let mut refusal = None;
         for step in &self.copy.steps(action).ok_or_else(unplayable)? {
             refusal = refusal.or(perform(&mut self.session, step).map_err(|_| unplayable())?);

@@ -250,7 +250,7 @@ pub(crate) fn perform(session: &mut Session, step: &Step) -> Result<Option<Strin
                 Ok(underway) => underway,
                 // Earlier steps may have left nobody to take the command, or nothing to do.
                 Err(NobodyToAsk | NoPower(_) | UpAlready(_)) => return Ok(None),
-                Err(why) => return Err(format!("a command cannot be played: {why}")),
+                Err(why) => return Err(format!("a command cannot be simulated: {why}")),
             };
             for request in underway.requests() {
                 session.run_until(STABLE, |it| it.answer(*request).is_some());

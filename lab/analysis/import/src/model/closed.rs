@@ -1,7 +1,7 @@
 //! Handles the networks that admit no clients, on which no address comes online (event 1223).
 //!
 //! A router of a lab joins only networks of one Role, and a lab file refuses addresses on such
-//! networks. So a node's only way to the others is played as Role 3, and the node is no possible
+//! networks. So a node's only way to the others is treated as Role 3, and the node is no possible
 //! owner of the addresses there.
 
 use admin_api::snapshot::{NetworkInfo, ResourceInfo};
@@ -58,7 +58,7 @@ impl Model {
         for network in networks.filter(|it| needed.contains(&it.name)) {
             let properties = &mut network.properties;
             properties.insert("Role".to_owned(), Value::Number(3));
-            let text = "Role 1 is played as Role 3, on which no role's address comes online";
+            let text = "Role 1 is treated as Role 3, on which no role's address comes online";
             self.notes.omit(text, &network.name);
         }
     }

@@ -161,7 +161,7 @@ impl Model {
             ),
             listed if listed != played => self
                 .notes
-                .omit(&format!("{listed} is played as {played}"), &resource.name),
+                .omit(&format!("{listed} is treated as {played}"), &resource.name),
             _ => {}
         }
     }

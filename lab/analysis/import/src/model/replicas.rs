@@ -46,7 +46,7 @@ impl Model {
                 && (is_behind || !replica.synchronous || !possible.contains(&replica.node))
             {
                 self.notes.omit(
-                    "replicas that cannot take over now are played with manual failover",
+                    "replicas that cannot take over now are given manual failover",
                     &format!("{} on {}", resource.name, replica.node),
                 );
                 replica.automatic = false;

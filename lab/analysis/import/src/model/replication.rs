@@ -184,7 +184,7 @@ impl Model {
         if let Some(pooled) = pooled.find(|it| it.disk == *disk) {
             pooled.disk.clone_from(&moved);
             self.has_site_pools = true;
-            let text = "the pool of a site is played as an array, which keeps its data while one \
+            let text = "the pool of a site is treated as an array, which keeps its data while one \
                         of the site's nodes runs";
             self.notes.omit(text, "");
         }

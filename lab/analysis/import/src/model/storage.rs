@@ -137,7 +137,7 @@ impl Model {
                         .doubt("the virtual disk has no second copy", name);
                 }
                 if disk.state == VirtualDiskState::Degraded {
-                    let text = "the pool of a site is not whole, and a lab cannot play that";
+                    let text = "the pool of a site is not whole, and a lab cannot model that";
                     self.notes.doubt(text, name);
                 }
             }

@@ -30,7 +30,7 @@ impl Model {
             .filter(|it| !it.state.is_member() && it.state != NodeState::Down)
         {
             self.notes
-                .omit(&format!("{} is played as Down", node.state), &node.name);
+                .omit(&format!("{} is treated as Down", node.state), &node.name);
             node.state = NodeState::Down;
         }
         self.adapt_votes();
@@ -226,7 +226,7 @@ impl Model {
             )
         }) {
             self.notes.omit(
-                "these adapters are played as Failed",
+                "these adapters are treated as Failed",
                 &format!("{}/{}", interface.node, interface.network),
             );
             interface.state = InterfaceState::Failed;
@@ -239,7 +239,7 @@ impl Model {
                 NetworkState::Unavailable => NetworkState::Unknown,
                 NetworkState::Partitioned => {
                     self.notes
-                        .omit("Partitioned is played as Down", &network.name);
+                        .omit("Partitioned is treated as Down", &network.name);
                     NetworkState::Down
                 }
                 state => state,

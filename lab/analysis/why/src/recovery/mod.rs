@@ -198,7 +198,7 @@ impl Recovery {
             Some(_) => "These steps are untested.",
             None => {
                 "These steps are untested; with the cluster's listing (`looksalive import \
-                 --commands`) among the files, they are played on a copy of it."
+                 --commands`) among the files, they are tried on a copy of it."
             }
         };
         Self {
@@ -223,11 +223,11 @@ impl Recovery {
         let count = self.steps.len();
         if self.steps.iter().all(|it| it.actions.is_empty()) {
             if count > 0 {
-                self.testing = "These steps are untested: a copy cannot play them.".to_owned();
+                self.testing = "These steps are untested: a copy cannot run them.".to_owned();
             }
             return;
         }
-        progress("playing the way back", 0, count);
+        progress("trying the way back", 0, count);
         let copy = match DamagedCopy::of(
             cluster,
             &Vec::from_iter(down.iter().filter_map(Down::target)),
@@ -241,14 +241,14 @@ impl Recovery {
         let unreplicated = Vec::from_iter(unplayable.flat_map(|(_, users)| users));
         let mut attempt = copy.attempt();
         for (index, step) in self.steps.iter_mut().enumerate() {
-            progress("playing the way back", index, count);
+            progress("trying the way back", index, count);
             match step.is_alternative {
                 _ if step.trial == Trial::Outside => {}
                 true => step.play(&copy, &mut copy.attempt(), &unreplicated),
                 false => step.play(&copy, &mut attempt, &unreplicated),
             }
         }
-        let testing = "These steps were played on a copy of the cluster. The copy takes the cause \
+        let testing = "These steps were tried on a copy of the cluster. The copy takes the cause \
                        of each failure as repaired, and runs none of your programs.";
         self.testing = testing.to_owned();
     }

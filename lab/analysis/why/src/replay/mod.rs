@@ -215,7 +215,7 @@ impl Incident {
             .saturating_add(PAUSE_MARGIN)
             .min(LASTS_MAX.as_secs());
         self.assume(format!(
-            "The rows do not show how long a pause lasted; {seconds} s are played."
+            "The rows do not show how long a pause lasted; {seconds} s are assumed."
         ));
         Some(Duration::from_secs(seconds))
     }

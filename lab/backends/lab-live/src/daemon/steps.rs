@@ -19,7 +19,7 @@ impl SessionHooks for Live {
                     server.accept(session, call)
                 }
                 _ => call.respond(Response::refused(
-                    "a lab that plays a scenario answers only cluster.exe",
+                    "a lab that runs a scenario answers only cluster.exe",
                 )),
             }
         }

@@ -254,7 +254,7 @@ fn outages_without(
     };
     let mut copy = copy_of(lab).ok_or(NO_COPY)?;
     copy.inject(&fault)
-        .map_err(|why| format!("the loss of {name} cannot be played: {why}"))?;
+        .map_err(|why| format!("the loss of {name} cannot be simulated: {why}"))?;
     Ok(outages(&mut copy, all))
 }
 
