@@ -38,7 +38,7 @@ LISTED = {
     "guests": ["Virtual Machine", "Virtual Machine Configuration"],
     "file servers": ["IP Address", "Network Name", "Physical Disk", "File Server"],
     "SQL Servers": ["IP Address", "Network Name", "Physical Disk", "SQL Server"],
-    "services": ["Generic Service"],
+    "services": ["Generic Service", "Generic Application"],
 }
 
 
@@ -53,7 +53,7 @@ class Cost:
 def resources(kind: str, number: int) -> str:
     """The resources of one role in a lab file."""
     if kind == "guests":
-        return f"vm: {{ type: virtual-machine, volume: volumes{number % 4}/csv }}"
+        return f"vm: {{ type: virtual-machine, memory: 2GiB, volume: volumes{number % 4}/csv }}"
     if kind == "services":
         return "svc: { type: generic-service, service: app }"
     server = "sql-server" if kind == "SQL Servers" else "file-server"
@@ -77,7 +77,7 @@ def lab(kind: str, count: int, step: str) -> str:
     online = '  - expect: { role: "r*", is: online, within: 2h }\n'
     Path("growth.lab.yaml").write_text(
         "lab: 6\nname: growth\nnetworks: { lan: { subnet: 10.1.0.0/16 } }\n"
-        f'nodes: {{ "n[1-{NODES}]": {{ networks: [lan] }} }}\n'
+        f'nodes: {{ "n[1-{NODES}]": {{ networks: [lan], memory: 2TiB }} }}\n'
         + "storage:\n"
         + "".join(f"  san{it}: {array}\n" for it in arrays)
         + "cluster:\n  name: C1\n  address: 10.1.1.100\n  witness: { cloud: account }\n  roles:\n"

@@ -60,6 +60,7 @@ use deadlines::{Deadlines, Due, NodeTimer};
 use model::Model;
 pub use owners::balance::{MEMORY_VALUE, memory_in};
 pub use owners::drain::DrainStatus;
+use owners::memory_use::MemoryUse;
 pub use owners::preempt::is_out_of_resources;
 use report::Report;
 use requests::{Admin, evict, versions};
@@ -73,6 +74,7 @@ pub struct Rcm {
     config: Config,
     deadlines: Deadlines,
     report: Report,
+    memory_use: MemoryUse,
     supervisor: Supervisor,
     admin: Admin,
 }
@@ -87,6 +89,7 @@ impl Rcm {
             config: Config::new(defaults),
             deadlines: Deadlines::default(),
             report: Report::default(),
+            memory_use: MemoryUse::default(),
             admin: Admin::default(),
         }
     }
@@ -124,6 +127,7 @@ impl Rcm {
             defaults: &self.config.defaults,
             deadlines: &mut self.deadlines,
             report: &mut self.report,
+            memory_use: &mut self.memory_use,
             out,
         };
         (turn, &mut self.supervisor, &mut self.admin)

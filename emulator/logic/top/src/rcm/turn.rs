@@ -9,6 +9,7 @@ use super::Output;
 use super::config::Config;
 use super::deadlines::Deadlines;
 use super::model::Model;
+use super::owners::memory_use::MemoryUse;
 use super::report::Report;
 use crate::Context;
 
@@ -23,6 +24,7 @@ pub(crate) struct Turn<'t, 'c> {
     pub defaults: &'t Defaults,
     pub deadlines: &'t mut Deadlines,
     pub report: &'t mut Report,
+    pub memory_use: &'t mut MemoryUse,
     pub out: &'t mut Outbox<Output>,
 }
 

@@ -51,11 +51,13 @@ pub(crate) struct Planned {
 
 impl Groups {
     /// Records the owner that was chosen for an orphaned group.
-    pub(super) fn plan(&mut self, turn: &Turn<'_, '_>, group: GroupId, owner: NodeId) {
+    pub(super) fn plan(&mut self, turn: &mut Turn<'_, '_>, group: GroupId, owner: NodeId) {
         self.planned.owners.insert(group, owner);
         self.planned.free_memory = match self.planned.free_memory.take() {
             Some(mut free) => {
-                self.take_memory(turn, group, &mut free);
+                if let Some(free) = free.get_mut(&owner) {
+                    *free = free.saturating_sub(memory_in_use(turn, group));
+                }
                 Some(free)
             }
             None => is_of_machines(turn.model, group).then(|| self.free_memory(turn)),
@@ -65,7 +67,7 @@ impl Groups {
     /// Returns the nodes that lack the memory for a group, and the load scores for placing it.
     pub(super) fn load(
         &self,
-        turn: &Turn<'_, '_>,
+        turn: &mut Turn<'_, '_>,
         group: GroupId,
         reason: Reason,
     ) -> (NodeSet, Option<Balance>) {
@@ -96,7 +98,6 @@ impl Groups {
 
     /// Returns a group's planned owner, else the target of its move, else its owner.
     pub(super) fn destination(&self, turn: &Turn<'_, '_>, group: GroupId) -> Option<NodeId> {
-        let target = |it: &Group| it.leaving.map_or(it.migration.map(|it| it.to), |it| it.to);
         let leaving = self.records.get(&group).and_then(target);
         let owner = turn.middle().objects.groups.get(&group).map(|it| it.owner);
         self.planned
@@ -107,35 +108,36 @@ impl Groups {
             .or(owner)
     }
 
-    /// Returns the free memory of each member whose total memory is known.
-    fn free_memory(&self, turn: &Turn<'_, '_>) -> Scores {
+    /// Returns the free memory of each member whose total memory is known. A group counts at its
+    /// [destination](Self::destination).
+    fn free_memory(&self, turn: &mut Turn<'_, '_>) -> Scores {
         if let Some(free) = &self.planned.free_memory {
             return free.clone();
         }
         let total = |node| Some((node, memory(turn, &NodeSettings::key(node))?));
         let mut free: Scores = members(turn).iter().filter_map(total).collect();
-        if !free.is_empty() {
-            for group in turn.model.groups.keys() {
-                self.take_memory(turn, *group, &mut free);
+        if free.is_empty() {
+            return free;
+        }
+        let facts = turn.middle();
+        for group in turn.memory_use.take_changed(facts, turn.model) {
+            let owner = facts.objects.groups.get(&group).map(|it| it.owner);
+            let bytes = memory_in_use(turn, group);
+            turn.memory_use.set(group, owner, bytes);
+        }
+        let planned = &self.planned.owners;
+        let leaving = self
+            .records
+            .iter()
+            .filter_map(|(id, it)| Some((*id, target(it)?)));
+        let leaving = leaving.filter(|(id, _)| !planned.contains_key(id));
+        let moves = planned.iter().map(|(id, to)| (*id, *to)).chain(leaving);
+        for (node, used) in turn.memory_use.after(moves) {
+            if let Some(free) = free.get_mut(&node) {
+                *free = free.saturating_sub(used.try_into().unwrap_or(i64::MAX));
             }
         }
         free
-    }
-
-    /// Subtracts the memory of a group's resources from the free memory of the group's destination.
-    /// Resources that are kept offline or have failed do not count.
-    fn take_memory(&self, turn: &Turn<'_, '_>, group: GroupId, free: &mut Scores) {
-        let Some(free) = self
-            .destination(turn, group)
-            .and_then(|node| free.get_mut(&node))
-        else {
-            return;
-        };
-        for (id, _) in turn.model.of_group(group) {
-            if turn.model.is_kept_online(id) && turn.reported_state(id) != ResourceState::Failed {
-                *free = free.saturating_sub(memory(turn, &ResourceSettings::key(id)).unwrap_or(0));
-            }
-        }
     }
 
     /// Returns for each member the number of volumes that it coordinates, negated.
@@ -200,6 +202,23 @@ impl Groups {
         log_choice(turn, group, (to, placement));
         self.leave(group, Some(to), StateChangeCause::Move);
     }
+}
+
+/// Returns the node that a group of this node is moving or migrating to.
+fn target(group: &Group) -> Option<NodeId> {
+    group
+        .leaving
+        .map_or(group.migration.map(|it| it.to), |it| it.to)
+}
+
+/// Returns the memory of a group's resources, without those that are kept offline or have failed.
+fn memory_in_use(turn: &Turn<'_, '_>, group: GroupId) -> i64 {
+    let resources = turn.model.of_group(group).map(|(id, _)| id);
+    let in_use = resources.filter(|id| {
+        turn.model.is_kept_online(*id) && turn.reported_state(*id) != ResourceState::Failed
+    });
+    let sizes = in_use.filter_map(|id| memory(turn, &ResourceSettings::key(id)));
+    sizes.fold(0, i64::saturating_add)
 }
 
 fn memory_of(turn: &Turn<'_, '_>, group: GroupId) -> i64 {

@@ -9,6 +9,7 @@ pub(super) mod fence;
 mod follow;
 pub(super) mod isolated;
 pub(super) mod lost;
+pub(super) mod memory_use;
 pub(super) mod migration;
 pub(super) mod orphans;
 pub(super) mod owner;

@@ -9,6 +9,7 @@ mod entry_points;
 mod events;
 mod eviction;
 mod failover_reports;
+mod free_memory;
 mod held_io;
 mod late_report;
 mod leases;
