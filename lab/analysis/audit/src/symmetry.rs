@@ -351,7 +351,7 @@ fn plain(it: &ResourceSettings) -> Option<String> {
     is_plain.then(|| format!("{:?}", (it.type_name(), it.parameters.service())))
 }
 
-/// Describes a resource without its names, its address, its possible owners and the number of its
+/// Describes a resource without its names, address, commands, possible owners and the number of its
 /// disk; `None` if other roles or copies depend on it.
 fn without_names(it: &ResourceSettings, world: &World) -> Option<String> {
     use ResourceParameters as Of;
@@ -367,10 +367,16 @@ fn without_names(it: &ResourceSettings, world: &World) -> Option<String> {
         Of::FileServer { .. } | Of::FileShare { .. } => String::new(),
         Of::Hosted(hosted) if !it.kind().is_replicated() => {
             let service = it.parameters.service();
-            let is_id =
-                |name: &str| matches!(hosted.runner(), Runner::Machine { id } if id == name);
             let values = hosted.values.iter();
-            let values = values.filter(|(name, value)| !is_id(name) && Some(&**value) != service);
+            let values = values.filter(|(name, _)| match hosted.runner() {
+                // The simulator runs no programs, so their commands and paths have no effect.
+                Runner::Program { .. }
+                | Runner::Script { .. }
+                | Runner::Service { .. }
+                | Runner::SystemService(_) => false,
+                Runner::Machine { id } => id != *name,
+                _ => true,
+            });
             let machines = plan.members.iter().map(|it| &it.machine);
             let installed =
                 machines.map(|it| service.is_some_and(|name| it.services.contains_key(name)));

@@ -355,6 +355,8 @@ fn of_many_similar_roles_one_fails_for_all_and_an_odd_one_for_itself() {
         format!(
             "    {name}: {{ owners: {{ possible: [{owners}] }}, resources: {{ \
              ip: {{ type: ip-address, address: 10.1.0.{number} }}, \
+             job: {{ type: generic-application, command: {name}.exe, depends: ip{policy} }}, \
+             check: {{ type: generic-script, script: {name}.vbs, depends: ip{policy} }}, \
              app: {{ type: generic-service, service: {name}, depends: ip{policy} }} }} }}\n"
         )
     };
