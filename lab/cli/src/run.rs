@@ -237,8 +237,8 @@ impl Run {
             files::write(path, Kind::Page, page)?;
         }
         if let (Some(path), Some(recording)) = (&self.svg, &recording) {
-            let picture = crate::suite::svg::draw(recording, self.svg_at)?;
-            files::write(path, Kind::Picture, picture)?;
+            let draw = || crate::suite::svg::draw(recording, self.svg_at);
+            files::write(path, Kind::Picture, during("drawing the picture", draw)?)?;
         }
         if format == VerdictFormat::Github {
             annotated::tell(file, &report)?;
