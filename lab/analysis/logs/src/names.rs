@@ -24,7 +24,9 @@ pub(crate) struct Names {
     aliases: BTreeMap<String, String>,
     /// Each node's name as it was first spelt, keyed by the name in lower case.
     nodes: BTreeMap<String, Name>,
-    roles: BTreeMap<Name, Name>,
+    /// The role of each resource. `None` for a name that resources of several roles have, which is
+    /// possible in a lab but not in Windows.
+    roles: BTreeMap<Name, Option<Name>>,
     /// The name of each shared volume, by that of its disk resource.
     volumes: BTreeMap<Name, Name>,
     /// The resource of each group that is named by a GUID.
@@ -98,10 +100,22 @@ impl Names {
         }
     }
 
-    pub(crate) fn learn_role(&mut self, resource: Option<Name>, role: Option<Name>) {
+    fn learn_role(&mut self, resource: Option<Name>, role: Option<Name>) {
         let hidden = role.clone().filter(|it| is_guid(it));
         insert(&mut self.hidden, hidden, resource.clone());
-        insert(&mut self.roles, resource, role);
+        insert(&mut self.roles, resource, role.map(Some));
+    }
+
+    /// Works like [`Self::learn_role`] for a source in which no resource changes its role, so that a
+    /// second role means a second resource of that name.
+    pub(crate) fn learn_fixed_role(&mut self, resource: Option<Name>, role: Option<Name>) {
+        // The group of a shared volume has a GUID as a second name.
+        let is_named = |role: &Option<Name>| role.as_ref().is_some_and(|it| !is_guid(it));
+        let known = resource.as_ref().and_then(|it| self.roles.get_mut(it));
+        if let Some(known) = known.filter(|it| is_named(it) && is_named(&role) && **it != role) {
+            *known = None;
+        }
+        self.learn_role(resource, role);
     }
 
     pub(crate) fn learn_type(&mut self, resource: Option<Name>, kind: Option<Name>) {
@@ -278,7 +292,7 @@ pub(crate) fn resolve(facts: &mut [Fact], store: &mut Store) -> Vec<Name> {
             }
         } else if fact.role.is_none() {
             let role = fact.subject.as_ref().and_then(|it| names.roles.get(it));
-            fact.role = role.cloned();
+            fact.role = role.cloned().flatten();
         }
         if let Some(role) = fact.role.as_mut().filter(|it| is_guid(it)) {
             *role = names.hidden_role(role);

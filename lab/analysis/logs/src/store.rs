@@ -209,7 +209,7 @@ impl Store {
     /// rows name the role of each resource.
     fn learn_from_lab(&mut self, found: &Statement<'_>) {
         let [resource, _, role, _] = found.values.map(|value| self.intern(value?));
-        self.names.learn_role(resource, role);
+        self.names.learn_fixed_role(resource, role);
         let file = &mut self.input().file;
         let name = file.name.rsplit(['/', '\\']).next().unwrap_or_default();
         let node = name

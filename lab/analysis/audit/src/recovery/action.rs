@@ -126,7 +126,14 @@ pub enum Action {
     /// Starts a resource, after what it lacked has been repaired.
     StartResource(String),
     /// Sets the possible owners of a resource.
-    SetOwners(String, Vec<String>),
+    SetOwners {
+        /// The role of the resource. In a lab, other roles may have a resource of the same name.
+        role: String,
+        /// The name of the resource.
+        resource: String,
+        /// The new possible owners.
+        nodes: Vec<String>,
+    },
     /// Replaces the witness.
     SetWitness(NewWitness),
     /// Forms a cluster of one node, without enough votes.
@@ -167,7 +174,9 @@ impl Action {
             }
             Self::StartRole(role) => format!("Start-ClusterGroup -Name {}", string(role)),
             Self::StartResource(name) => format!("Start-ClusterResource -Name {}", string(name)),
-            Self::SetOwners(resource, nodes) => format!(
+            Self::SetOwners {
+                resource, nodes, ..
+            } => format!(
                 "Set-ClusterOwnerNode -Resource {} -Owners {}",
                 string(resource),
                 Vec::from_iter(nodes.iter().map(|it| string(it))).join(", ")

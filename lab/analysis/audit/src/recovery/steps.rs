@@ -84,13 +84,13 @@ impl DamagedCopy<'_> {
                 let repair = is_witness.then(|| model::Action::Heal.into());
                 return Some(repair.into_iter().chain([step::online(resource)]).collect());
             }
-            Action::SetOwners(name, nodes) => {
+            Action::SetOwners { role, nodes, .. } => {
                 let nodes = nodes
                     .iter()
                     .map(|it| self.node(it))
                     .collect::<Option<Vec<_>>>()?;
                 // The copy gives all resources of a role the owners that they have in common.
-                let group = &self.resource(name)?.group;
+                let group = self.role(role)?;
                 let own = self
                     .snapshot
                     .resources

@@ -95,7 +95,7 @@ impl Head {
                 let ids = cell("resources").unwrap_or_default().split_whitespace();
                 for resource in ids.filter_map(|id| self.names.get(id)) {
                     let (resource, role) = (store.intern(resource), store.intern(name));
-                    store.names.learn_role(resource, role);
+                    store.names.learn_fixed_role(resource, role);
                 }
             }
             _ => {}

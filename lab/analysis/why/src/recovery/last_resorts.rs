@@ -157,7 +157,11 @@ impl<'a> Plan<'a> {
         }
         let allow = resources.filter(|it| !it.allows(node)).map(|it| {
             let owners = it.possible_owners.iter().chain([node]);
-            Action::SetOwners(it.name.clone(), owners.cloned().collect())
+            Action::SetOwners {
+                role: role.to_owned(),
+                resource: it.name.clone(),
+                nodes: owners.cloned().collect(),
+            }
         });
         let actions = allow.chain([Action::StartRole(role.to_owned())]).collect();
         let text = format!("If no possible owner of {role} can be started, let it run on {node}.");

@@ -206,3 +206,30 @@ fn a_group_whose_only_owner_is_lost_is_down_although_no_log_names_it() {
         "{report}"
     );
 }
+
+#[test]
+fn roles_whose_resources_have_the_same_names_are_told_apart() {
+    let role = |name: &str, owners: &str| {
+        format!(
+            "    {name}: {{ owners: {{ {owners} }}, \
+             resources: {{ svc: {{ type: generic-service, service: {name} }} }} }}\n"
+        )
+    };
+    let lab = [
+        lab_of!("n[1-3]", "  roles:\n").to_owned(),
+        role("stays", "preferred: [n1]"),
+        role("moves", "preferred: [n2]"),
+        role("pinned", "possible: [n2]"),
+        "scenario: [{ run: 2m }, { fault: { node: n2, do: power-off }, run: 5m }]".to_owned(),
+    ]
+    .concat();
+    let mut files = files_of(&lab, 1);
+    files.push(("lan.lab.yaml".to_owned(), lab.into_bytes()));
+    let report = replayed(&files);
+    let text = report.to_string();
+    assert!(text.contains("moves was down for"), "{text}");
+    assert!(!text.contains("stays was down"), "{text}");
+    let mut steps = steps(&report).into_iter();
+    let allow = steps.find(|it| it.0.starts_with("Set-ClusterOwnerNode"));
+    assert_eq!(allow.map(|it| it.1), Some(Trial::Worked), "{text}");
+}
