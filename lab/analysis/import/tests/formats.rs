@@ -141,6 +141,8 @@ fn csv_json_and_clixml_give_the_same_lab() {
 fn ambiguous_input_is_refused_at_its_line() {
     let cut = include_str!("../../../../fixtures/listings/cut-groups.txt");
     assert_refused(cut, 34, "the window was too narrow");
+    let cut = "\"Name\",\"State\"\r\n\"oak\",\"Up\"\r\n\"elm\",\"Do";
+    assert_refused(cut, 3, "ends inside a quoted value");
     assert_refused(
         &TABLES.replace("Generic Application", "Generic S…"),
         26,

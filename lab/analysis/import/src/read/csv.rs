@@ -71,6 +71,16 @@ pub(super) fn listings(
     first: &Place,
     tally: &mut Tally,
 ) -> Result<Vec<Listing>, Problem> {
+    let is_unclosed = |it: &str| it.matches('"').count() % 2 == 1;
+    let last = text.trim_end().lines().enumerate().last();
+    if let Some((before, _)) =
+        last.filter(|(_, line)| line.starts_with('"') && is_unclosed(line) && is_unclosed(text))
+    {
+        return Err(first.at_line(before + 1).problem(
+            "the file ends inside a quoted value, so it was cut off",
+            "export or copy it again",
+        ));
+    }
     let origins = text.lines().take(header.line).filter_map(type_in);
     let mut found = Vec::from_iter(origins.map(|origin| Listing::new(Some(origin), Vec::new())));
     let mut listing = found.pop().unwrap_or_default();
