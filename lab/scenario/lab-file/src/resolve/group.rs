@@ -37,9 +37,10 @@ pub(crate) fn groups(spec: &ClusterSpec, lab: &mut Lab, decoder: &mut Decoder<'_
     }
     if groups.len() > base::limits::GROUPS_MAX || resources > base::limits::RESOURCES_MAX {
         let message = format!(
-            "a cluster has at most {} roles and {} resources",
+            "a cluster has at most {} roles and {} resources, and this one has {} and {resources}",
             base::limits::GROUPS_MAX,
-            base::limits::RESOURCES_MAX
+            base::limits::RESOURCES_MAX,
+            groups.len()
         );
         decoder.sink.error(Rule::TooMany, spec.span, message);
     }
