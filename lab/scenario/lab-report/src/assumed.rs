@@ -85,10 +85,14 @@ pub fn among<'e>(
     };
     for entry in entries.into_iter().take_while(|it| it.at <= outage.end) {
         if let What::Notice(_, Notice::ResourceState { resource, to, .. }) = &entry.what {
-            match to {
+            let began = match to {
                 ResourceState::OnlinePending => starting.insert(*resource, entry.at),
                 _ => starting.remove(resource),
             };
+            // A start that fails has taken its assumed time too, or a part of it.
+            if let (ResourceState::Failed, Some(began), Some(it)) = (to, began, own(resource)) {
+                periods.push((began, entry.at.min(began + times.online(it.kind()))));
+            }
         }
         let boot = |at: Timestamp| (at, entry.at.min(at + times.boot));
         let took = match &entry.what {

@@ -43,6 +43,25 @@ fn the_start_of_addresses_and_names_is_settable_and_counts_as_assumed() {
 }
 
 #[test]
+fn starts_that_fail_count_as_assumed() {
+    let steps = "
+  - { do: move, role: fs, to: n2 }
+  - fault: { resource: fs/name, do: fail, entry: online, on: n2 }
+  - fault: { resource: fs/name, do: fail }
+    expect: { role: fs, is: online, node: n1, within: 10m }";
+    let assumed = |start: u64| {
+        let times = format!("times: {{ name-start: {start}s }}");
+        let report = passed(&(text("", steps) + &times));
+        let outage = report.workloads[0].outages.last().unwrap();
+        let (took, assumed) = (outage.took.duration(), outage.assumed.unwrap().duration());
+        (took.as_secs(), assumed.as_secs())
+    };
+    let (short, long) = (assumed(10), assumed(30));
+    assert!(long.0 - short.0 >= 40, "{short:?} {long:?}");
+    assert_eq!(long.1 - short.1, long.0 - short.0);
+}
+
+#[test]
 fn a_guest_that_was_only_paused_is_not_restored() {
     let steps = "
   - fault: { network: all, do: down, for: 2m }
