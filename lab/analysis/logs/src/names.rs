@@ -106,8 +106,8 @@ impl Names {
         insert(&mut self.roles, resource, role.map(Some));
     }
 
-    /// Works like [`Self::learn_role`] for a source in which no resource changes its role, so that a
-    /// second role means a second resource of that name.
+    /// Works like [`Self::learn_role`] for a source in which no resource changes its role, so that
+    /// a second role means a second resource of that name.
     pub(crate) fn learn_fixed_role(&mut self, resource: Option<Name>, role: Option<Name>) {
         // The group of a shared volume has a GUID as a second name.
         let is_named = |role: &Option<Name>| role.as_ref().is_some_and(|it| !is_guid(it));

@@ -134,8 +134,13 @@ pub fn among<'e>(
         };
         periods.push((entry.at - took, entry.at));
     }
+    covered(periods, outage.start)
+}
+
+/// Returns how much time after `start` lies in at least one of the periods.
+fn covered(mut periods: Vec<(Timestamp, Timestamp)>, start: Timestamp) -> Duration {
     periods.sort();
-    let (mut sum, mut counted_to) = (Duration::ZERO, outage.start);
+    let (mut sum, mut counted_to) = (Duration::ZERO, start);
     for (from, to) in periods {
         sum += to.since(from.max(counted_to).min(to));
         counted_to = counted_to.max(to);
