@@ -5,7 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use base::migration::Migration;
-use base::{Deadlines, DiskId, NodeId, NodeSet, NodeStanding, ResourceId, Timestamp, code};
+use base::{
+    Deadlines, DiskId, NodeId, NodeSet, NodeStanding, ResourceId, Timestamp, VolumeState, code,
+};
 use lab_file::model::GuestState;
 
 use super::Guest;
@@ -17,6 +19,8 @@ use super::product::{Faults, Product, Service};
 pub(super) struct Volume {
     /// The nodes whose I/O reaches it.
     pub(super) usable_on: NodeSet,
+    /// The nodes whose I/O waits only until a planned move of the coordinator has ended.
+    moving_on: NodeSet,
     pub(super) is_full: bool,
 }
 
@@ -97,11 +101,9 @@ impl Guests {
         obstacle: Option<u32>,
     ) -> Result<(), u32> {
         let volume = self.planned.machines.get(&id).and_then(|it| it.volume);
-        let targets = self
-            .hosts
-            .volume(volume)
-            .usable_on
-            .intersection(self.hosts.awake);
+        let volume = self.hosts.volume(volume);
+        let targets = volume.usable_on.union(volume.moving_on);
+        let targets = targets.intersection(self.hosts.awake);
         let guest = self.change(id).ok_or(code::RESOURCE_NOT_FOUND)?;
         let is_possible = kind != Migration::Live
             || guest
@@ -200,14 +202,18 @@ impl Hosts {
 
 impl Volume {
     fn of(disk: Option<DiskId>, inputs: &Inputs<'_>) -> Self {
-        let is_usable = |node: &NodeId| {
-            disk.is_none_or(|disk| {
-                let known = inputs.member(*node).and_then(|it| it.volumes.get(&disk));
-                known.is_some_and(|it| it.state.is_usable()) && !(inputs.is_stuck)(*node, disk)
-            })
+        let those = |is_wanted: fn(VolumeState) -> bool| {
+            let has_state = |node: &NodeId| {
+                disk.is_none_or(|disk| {
+                    let known = inputs.member(*node).and_then(|it| it.volumes.get(&disk));
+                    known.is_some_and(|it| is_wanted(it.state)) && !(inputs.is_stuck)(*node, disk)
+                })
+            };
+            inputs.powered.iter().filter(has_state).collect()
         };
         Self {
-            usable_on: inputs.powered.iter().filter(is_usable).collect(),
+            usable_on: those(VolumeState::is_usable),
+            moving_on: those(|it| it == VolumeState::Paused { expected: true }),
             is_full: disk.is_some_and(inputs.is_full),
         }
     }

@@ -182,3 +182,12 @@ fn a_timer_that_cannot_apply_is_reported() {
         assert!(problems.contains(message), "{problems}");
     }
 }
+
+#[test]
+fn a_guest_migrates_to_a_node_that_has_just_handed_over_its_volume() {
+    let steps = "
+  - { do: move, role: vol, to: n2, wait: false, run: 100ms }
+  - { do: migrate, role: vm, to: n1, expect: { vm: vm, is: running, boots: 1 } }
+  - expect: { role: vm, is: online, node: n1 }";
+    passed(&text("", steps));
+}
