@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use lab_file::model::core::{AVAILABLE_STORAGE, CORE_GROUP};
-use logs::{Fact, Kind, Logs, Provider, Time};
+use logs::{Fact, Kind, Logs, Name, Provider, Time};
 
 use super::membership::{LINGERS, Membership};
 use super::{Down, DownKind, Evidence, Past};
@@ -45,7 +45,7 @@ pub(super) fn of(
     let cluster = scene.cluster(&mut all);
     // Without quorum everything is offline, and comes back with it.
     let quorum_incident = cluster.as_ref().and_then(|it| it.incident);
-    let roles = scene.roles().into_iter();
+    let roles = scene.roles(&all).into_iter();
     all.extend(roles.filter(|it| cluster.is_none() || it.incident != quorum_incident));
     if cluster.is_none() {
         scene.add_left_behind(&mut all);
@@ -205,8 +205,20 @@ impl<'a> Scene<'a> {
         last
     }
 
-    /// Returns the roles and resources whose last outage has no end.
-    fn roles(&self) -> Vec<Down> {
+    /// Returns the time up to which there are whole logs of all nodes but those that are `down`.
+    fn logged_until(&self, down: &[Down]) -> Option<Time> {
+        let is_down = |node: &str| down.iter().any(|it| it.name.as_deref() == Some(node));
+        let end = |node: &Name| {
+            let files = self.logs.files.iter().filter(|it| it.is_whole);
+            let own = files.filter(|it| it.node.as_deref() == Some(node));
+            own.filter_map(|it| it.last_row).max()
+        };
+        let others = self.logs.numbered.values().filter(|it| !is_down(it));
+        others.map(end).min().unwrap_or(Some(Time(i64::MAX)))
+    }
+
+    /// Returns the roles and resources whose last outage has no end. `nodes` are down.
+    fn roles(&self, nodes: &[Down]) -> Vec<Down> {
         let last = self.last_outages();
         let (mut roles, mut back) = (BTreeSet::new(), BTreeMap::new());
         for fact in &self.logs.facts {
@@ -241,12 +253,17 @@ impl<'a> Scene<'a> {
                     .zip(*from)
                     .is_none_or(|(back, from)| back <= from)
         });
-        let evidence = if self.logs.has_whole_log() {
-            Evidence::WholeLog
-        } else {
-            Evidence::Extract
-        };
-        let down = |(name, (since, _, number)): (&str, _)| {
+        let logged_until = self.logged_until(nodes);
+        let down = |(name, (since, _, number)): (&str, (Option<Time>, _, usize))| {
+            // Only the node that takes over a role logs that the role is back.
+            let has_lost_owner = matches!(
+                self.incidents[number - 1].class,
+                Class::NodeLost | Class::Network
+            );
+            let evidence = match self.logs.has_whole_log() {
+                true if !has_lost_owner || logged_until >= since => Evidence::WholeLog,
+                _ => Evidence::Extract,
+            };
             let (kind, name) = match name {
                 _ if roles.contains(name) => (DownKind::Role, name),
                 _ if is_sql_server(name) => (DownKind::SqlInstance, name),

@@ -51,7 +51,7 @@ pub enum DownKind {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Evidence {
-    /// No row shows it back, but events and extracts need not have such a row.
+    /// No row shows it back, but events, extracts and the logs of other nodes need not have one.
     Extract,
     /// A whole cluster log shows no return.
     WholeLog,

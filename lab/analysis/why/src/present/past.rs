@@ -28,6 +28,8 @@ struct Node<'a> {
     removed: BTreeSet<Name>,
     /// Since when it has been out of the cluster, or waits for votes.
     out: Option<Time>,
+    /// When it last lost quorum, or its service ended or started.
+    left: Option<Time>,
     /// Whether a row has shown the end of its present service.
     has_ended: bool,
     /// When its service last started without such a row, as after a power cut.
@@ -115,6 +117,7 @@ impl<'a> Past<'a> {
         };
         let mut own = self.nodes.remove(&writer).unwrap_or_default();
         own.forced = own.forced.max(fact.forced_start());
+        own.left = own.left.max(is_exit(fact).then_some(fact.at));
         let mut is_member = false;
         match fact.kind {
             Kind::View => {
@@ -147,6 +150,11 @@ impl<'a> Past<'a> {
             _ => is_member = is_of_member(fact),
         }
         if is_member && !self.is_ending(fact) {
+            // A log that is cut off still has the events of a return, but not the view of it.
+            let is_outdated = |(row, _): &mut (&Fact, _)| own.left > Some(row.at);
+            if own.view.take_if(is_outdated).is_some() {
+                own.removed.clear();
+            }
             (own.out, own.member_at) = (None, Some(fact.at));
             let members = own.view.iter().flat_map(|(_, members)| members);
             for name in members.filter(|it| **it != writer && own.sees(it)) {

@@ -85,7 +85,8 @@ fn caveat(down: &[Down]) -> Option<String> {
     let is_extract = down.iter().any(|it| it.evidence == Evidence::Extract);
     let sentences = [
         is_extract.then(|| {
-            "No row shows a return, but events and extracts need not have one.".to_owned()
+            "No row shows a return, but events, extracts and other nodes' logs need not have one."
+                .to_owned()
         }),
         disputed(false)
             .map(|it| format!("The listing shows {it} running, but may be older than the logs.")),

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use base::Rng;
 use lab_backend::{Backend, serving};
-use why::DownKind;
+use why::{DownKind, Evidence};
 
-use super::labs::{lab, logs_of_session, open, report, seeds};
+use super::labs::{lab, logs_of, logs_of_session, open, report, seeds};
 
 /// Further faults, of which a lab gets two after its own.
 const MORE: [&str; 8] = [
@@ -69,4 +69,35 @@ fn what_is_called_down_is_down_in_the_simulator() {
     eprintln!("{right} of {all} labs are right");
     // No log shows that the last member has lost its power, even if another node runs.
     assert!(right * 100 >= all * 99);
+}
+
+/// n3 is cut off for a while, and its role goes to n1. At the end everything runs.
+fn logs_of_a_healed_partition() -> Vec<(String, String)> {
+    let lab = lab_of!(
+        "n[1-3]",
+        "  roles:
+    app: { PreferredOwners: [n3, n1], resources: { svc: { type: generic-service, service: a } } }
+scenario:
+  - { run: 1m }
+  - { fault: { partition: { between: [n3, [n1, n2]] }, for: 2m }, run: 6m }"
+    );
+    logs_of(lab, 1)
+}
+
+#[test]
+fn a_log_that_is_cut_off_does_not_take_the_other_nodes_down() {
+    let whole = logs_of_a_healed_partition();
+    for percent in (40..100).step_by(10) {
+        let mut logs = whole.clone();
+        let text = &mut logs[2].1;
+        text.truncate(text.len() * percent / 100);
+        assert_eq!(report(&logs, || true).down, [], "{percent} %");
+    }
+}
+
+#[test]
+fn a_role_is_not_known_to_be_down_without_the_log_of_its_new_owner() {
+    let down = report(&logs_of_a_healed_partition()[1..], || true).down;
+    let app = down.iter().find(|it| it.name.as_deref() == Some("app"));
+    assert_eq!(app.map(|it| it.evidence), Some(Evidence::Extract));
 }
