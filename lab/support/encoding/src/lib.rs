@@ -13,8 +13,8 @@ use encoding_rs::{Decoder, DecoderResult, Encoding, UTF_8, UTF_16LE};
 const SAMPLE_MAX: usize = 64 << 10;
 
 /// The cause and the remedy for a text with zero bytes.
-pub const ZERO_BYTES: &str =
-    "UTF-16 without its byte order mark has zero bytes, and is not read; save the file as UTF-8";
+pub const ZERO_BYTES: &str = "it has zero bytes; if it is damaged, copy it again; if it is UTF-16 \
+                              without its byte order mark, save it as UTF-8";
 
 /// The one code page of the files of a call. It is detected when it is first needed, from all that
 /// was learned until then, so that the same bytes are the same name in every file.
