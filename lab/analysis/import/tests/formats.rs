@@ -143,6 +143,11 @@ fn ambiguous_input_is_refused_at_its_line() {
     assert_refused(cut, 34, "the window was too narrow");
     let cut = "\"Name\",\"State\"\r\n\"oak\",\"Up\"\r\n\"elm\",\"Do";
     assert_refused(cut, 3, "ends inside a quoted value");
+    let last = "journal            Online Main Ledger   Generic Service";
+    for length in 1..last.find("Generic").unwrap() {
+        assert_refused(&format!("{TABLES}{}", &last[..length]), 27, "cut off");
+    }
+    assert_same(&[TABLES.trim_end()]);
     assert_refused(
         &TABLES.replace("Generic Application", "Generic S…"),
         26,

@@ -9,6 +9,8 @@ use crate::columns::reports_fault;
 pub(super) struct Line {
     pub(super) number: usize,
     pub(super) text: String,
+    /// Whether the input ends inside it, without a line break.
+    pub(super) is_unfinished: bool,
 }
 
 /// Returns the lines that may hold data.
@@ -16,8 +18,12 @@ pub(super) fn of(text: &str) -> Vec<Line> {
     let line = |(at, text): (usize, &str)| Line {
         number: at + 1,
         text: with_plain_spaces(&without_escapes(text)),
+        is_unfinished: false,
     };
     let mut lines: Vec<Line> = text.lines().enumerate().map(line).collect();
+    if let Some(last) = lines.last_mut() {
+        last.is_unfinished = !text.ends_with(['\n', '\r']);
+    }
     unquote(&mut lines);
     lines.retain(|it| !is_noise(it.text.trim()));
     // Mail and forums may put an empty line after every line; remove those.

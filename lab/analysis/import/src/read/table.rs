@@ -80,7 +80,15 @@ impl Table {
             let place = first.at_line(line.number);
             // Even a short line has a cell in each column.
             tally.check_room((printed.len() + 1).saturating_mul(self.names.len()), &place)?;
-            printed.push((self.cells(&line.text).ok_or_else(|| misfit(&place))?, place));
+            let cells = self.cells(&line.text).ok_or_else(|| misfit(&place))?;
+            // A row that has lost its end looks like the wrapped rest of the row above.
+            if line.is_unfinished && self.continues(&cells) {
+                return Err(place.problem(
+                    "the file ends inside this row, so it may be cut off",
+                    "export or copy it again; if it is complete, add a line break at its end",
+                ));
+            }
+            printed.push((cells, place));
         }
         let last = printed.iter().filter_map(|it| it.0.last());
         let widths = self.widths(last.map(|it| it.chars().count()).max().unwrap_or(0));
