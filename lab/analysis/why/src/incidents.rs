@@ -230,7 +230,9 @@ impl<'a> Chain<'a> {
         Candidate::new(&self.root, &self.consequences, outages)
     }
 
-    fn incident(&self, logs: &Logs, outages: Vec<LoggedOutage>) -> Incident {
+    fn incident(&self, logs: &Logs, mut outages: Vec<LoggedOutage>) -> Incident {
+        // The terminal and the chart show only the first few.
+        outages.sort_by_key(|it| Reverse(outages::milliseconds(&it.periods).unwrap_or(i64::MAX)));
         let (root, first) = (&self.root, self.first());
         let end = outages
             .iter()

@@ -212,7 +212,7 @@ pub struct Incident {
     pub row: Option<Row>,
     /// Whether `row` states a reason, for which `cause` may have no name.
     pub has_reason: bool,
-    /// The roles that were down.
+    /// The roles that were down: first those that no row shows back, then the longest down.
     pub outages: Vec<LoggedOutage>,
     /// What to check next.
     pub checks: Vec<String>,

@@ -49,6 +49,23 @@ fn a_resource_serves_between_two_failures_but_not_between_two_attempts() {
     assert_eq!((outage.periods.len(), outage.seconds), (2, Some(12.0)));
 }
 
+#[test]
+fn a_role_that_is_not_back_comes_first_and_then_the_longest_outage() {
+    let report = report(&[
+        super::rows::LOST,
+        "21 [RCM] rcm::RcmGroup::UpdateStateIfChanged: (a, Online --> Orphaned)",
+        "21 [RCM] rcm::RcmGroup::UpdateStateIfChanged: (b, Online --> Orphaned)",
+        "21 [RCM] rcm::RcmGroup::UpdateStateIfChanged: (c, Online --> Orphaned)",
+        "25 [RCM] rcm::RcmGroup::UpdateStateIfChanged: (a, Pending --> Online)",
+        "50 [RCM] rcm::RcmGroup::UpdateStateIfChanged: (b, Pending --> Online)",
+    ]);
+    let outages = report.incidents[0].outages.iter();
+    assert_eq!(
+        Vec::from_iter(outages.map(|it| (it.role.as_str(), it.seconds))),
+        [("c", None), ("b", Some(30.0)), ("a", Some(5.0))]
+    );
+}
+
 const LAB: &str = lab_of!(
     "n[1-5]",
     "  roles:
