@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use admin_api::Snapshot;
 use audit::{Simulated, Subject};
-use import::{Input, Parsed};
+use import::{Input, Parsed, Problem};
 use logs::{Kind, Logs, Name};
 
 use crate::objects::member_numbers;
@@ -40,10 +40,8 @@ pub fn listed_cluster(logs: &mut Logs) -> Option<Simulated> {
             logs.notes.extend(names(logs, &of_labs).map(unused));
             let subject = import::combine(listings.into_iter());
             let subject = subject.and_then(|it| Subject::of_listing(it, None));
-            (
-                listed,
-                subject.map_err(|why| why.to_string().replace('\n', " ")),
-            )
+            let reason = |it: Problem| format!("{}: {}; {}.", it.place, it.message, it.hint);
+            (listed, subject.map_err(reason))
         }
         None => (
             names(logs, &of_labs)?,
@@ -53,7 +51,7 @@ pub fn listed_cluster(logs: &mut Logs) -> Option<Simulated> {
     logs.notes.push(match &found {
         Ok(_) if logs.is_gathered => format!("The cluster is as {names} describes it."),
         Ok(_) => format!("The cluster is as {names} describes it, which may be of another time."),
-        Err(why) => format!("{names} has no rows of a log, and describes no cluster either: {why}"),
+        Err(why) => format!("{names} was not used, as a log or as the cluster: {why}"),
     });
     for index in of_labs
         .into_iter()

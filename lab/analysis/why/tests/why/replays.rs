@@ -237,6 +237,37 @@ fn a_note_names_the_lab_files_that_are_not_used() {
 }
 
 #[test]
+fn the_logs_are_explained_without_a_listing_that_exceeds_a_limit() {
+    let mut listing = "\
+Name State NodeWeight
+---- ----- ----------
+n1   Up    1
+
+Name State Role
+---- ----- ----
+lan  Up    ClusterAndClient
+
+Name State  OwnerGroup ResourceType
+---- -----  ---------- ------------
+app  Online r0         Generic Service
+
+Name  OwnerNode State
+----  --------- -----
+"
+    .to_owned();
+    listing.extend((0..8193).map(|it| format!("r{it:<5}n1        Online\n")));
+    let report = replayed(&[
+        ("log".to_owned(), log(&[WARNING, LOST])),
+        ("big.txt".to_owned(), listing.into()),
+    ]);
+    assert_eq!(report.incidents.len(), 1, "{report}");
+    let note = "big.txt was not used, as a log or as the cluster: the input: a cluster has at most \
+                8192 roles and 32768 resources, and these listings have 8193 and 1; pass only the \
+                listings of one cluster.";
+    assert!(report.notes.iter().any(|it| it == note), "{report}");
+}
+
+#[test]
 fn a_replay_lacks_the_nodes_that_were_out_before_its_incident() {
     let loss =
         |node, lasts| format!("{{ fault: {{ node: {node}, do: power-off{lasts} }}, run: 9m }}");
