@@ -16,11 +16,12 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
+from statistics import fmean
 
 SMALL, LARGE, GROWTH_MAX = 400, 4000, 15
 NODES, LUNS = 8, 200
-# A short command is repeated until it has taken this many seconds, and its best run counts.
-ENOUGH = 1.0
+# A short command is repeated until it has taken this many seconds.
+ENOUGH = 3.0
 STEPS = {
     "power loss": "fault: { node: n1, do: power-off }",
     "pulled cable": "fault: { nic: n1/lan, do: down, for: 1m }",
@@ -55,7 +56,7 @@ def resources(kind: str, number: int) -> str:
     if kind == "guests":
         return f"vm: {{ type: virtual-machine, memory: 2GiB, volume: volumes{number % 4}/csv }}"
     if kind == "services":
-        return "svc: { type: generic-service, service: app }"
+        return f"svc: {{ type: generic-service, service: app{number} }}"
     server = "sql-server" if kind == "SQL Servers" else "file-server"
     return (
         f"ip: {{ type: ip-address, address: 10.1.{10 + number // 250}.{1 + number % 250} }}, "
@@ -74,10 +75,13 @@ def lab(kind: str, count: int, step: str) -> str:
     has_disks = kind in ("file servers", "SQL Servers")
     array = f'{{ kind: iscsi, luns: {{ "d[1-{LUNS if has_disks else 4}]": 1GiB }} }}'
     arrays = range(-(-count // LUNS) if has_disks else 1)
+    # As in an imported lab, every node has the service of every role.
+    services = ", ".join(f"app{it}: sleep 9999" for it in range(count) if kind == "services")
+    node = f"networks: [lan], memory: 2TiB, services: {{ {services} }}"
     online = '  - expect: { role: "r*", is: online, within: 2h }\n'
     Path("growth.lab.yaml").write_text(
         "lab: 6\nname: growth\nnetworks: { lan: { subnet: 10.1.0.0/16 } }\n"
-        f'nodes: {{ "n[1-{NODES}]": {{ networks: [lan], memory: 2TiB }} }}\n'
+        f'nodes: {{ "n[1-{NODES}]": {{ {node} }} }}\n'
         + "storage:\n"
         + "".join(f"  san{it}: {array}\n" for it in arrays)
         + "cluster:\n  name: C1\n  address: 10.1.1.100\n  witness: { cloud: account }\n  roles:\n"
@@ -126,12 +130,17 @@ def once(command: list[str], codes: tuple[int, ...] = (0,)) -> Cost:
     return Cost(usage.ru_utime + usage.ru_stime, int(Path("memory").read_text()) / 1024)
 
 
+def mean(costs: list[Cost]) -> Cost:
+    """The mean cost. The best run would favour the small cluster, which gets more runs."""
+    return Cost(fmean(it.seconds for it in costs), fmean(it.memory for it in costs))
+
+
 def measure(command: list[str], codes: tuple[int, ...] = (0,)) -> Cost:
-    """The best of several runs, if one is short."""
+    """The mean of several runs, if one is short."""
     costs = [once(command, codes)]
     while sum(it.seconds for it in costs) < ENOUGH:
         costs.append(once(command, codes))
-    return min(costs, key=lambda it: it.seconds)
+    return mean(costs)
 
 
 def of_lab(words: list[str], step: str, kind: str, count: int) -> Cost:
@@ -184,7 +193,9 @@ def main(program: str, text: str) -> int:
             row = f"{kind}: {task}"
             if text not in row:
                 continue
-            few, many = cost(kind, SMALL), cost(kind, LARGE)
+            # The speed of a shared machine drifts, so the small runs surround the large one.
+            before, many, after = (cost(kind, it) for it in (SMALL, LARGE, SMALL))
+            few = mean([before, after])
             cpu, memory = many.seconds / few.seconds, many.memory / few.memory
             print(
                 f"{row:34}{few.seconds:8.2f}{many.seconds:9.2f}{cpu:7.1f}"
