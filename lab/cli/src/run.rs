@@ -32,7 +32,7 @@ use crate::seeds::shrink;
 use crate::terminal::exit::Exit;
 use crate::terminal::format::{Format, VerdictFormat};
 use crate::terminal::output;
-use crate::terminal::output::files::{self, Kind};
+use crate::terminal::output::files::{self, Folder, Kind, Origin};
 use crate::terminal::progress::{during, with_line};
 use crate::{check, real};
 
@@ -190,9 +190,6 @@ impl Run {
     fn play(&self, file: &Path, lab: Lab) -> anyhow::Result<Exit> {
         output::secrets::keep_of(&lab);
         let folder = self.report.as_deref();
-        if let Some(folder) = folder {
-            folder::check(folder, &lab, self.windows_logs)?;
-        }
         let backend = Backend::of(&lab, self.backend, Backend::Sim);
         if self.ask && !lesson::asks(&lab) {
             return Ok(Exit::Usage);
@@ -201,7 +198,8 @@ impl Run {
             output::error("--ask needs backend `sim`, which can pause for answers");
             return Ok(Exit::Usage);
         }
-        self.clear_outputs()?;
+        let origin = origin(&lab, backend);
+        self.clear_outputs(&lab, origin)?;
         let in_folder = folder.is_some() && lab.report.formats.contains(&ReportFormat::Html);
         let recorded = self.html.is_some() || self.svg.is_some() || in_folder;
         let mut wanted = folder::Wanted::of(&lab, self.windows_logs);
@@ -234,7 +232,7 @@ impl Run {
         let format = VerdictFormat::or_usual(self.format);
         self.print(format.printed(), &report)?;
         if let (Some(path), Some(page)) = (&self.html, &wanted.page) {
-            files::write(path, Kind::Page, page)?;
+            files::write(path, Kind::Page(origin), page)?;
         }
         if let (Some(path), Some(recording)) = (&self.svg, &recording) {
             let draw = || crate::suite::svg::draw(recording, self.svg_at);
@@ -245,7 +243,7 @@ impl Run {
         }
         if let Some(folder) = folder {
             during("writing the report", || {
-                folder::write(folder, &report, &wanted)
+                folder::write(folder, origin, &report, &wanted)
             })?;
         }
         let crash_state = report.crash_state.as_ref();
@@ -271,17 +269,21 @@ impl Run {
         format!("to test that crash state again: {command}")
     }
 
-    /// Removes the verdicts of an earlier run, once it is known that this run's can be written.
-    fn clear_outputs(&self) -> anyhow::Result<()> {
-        let named = [(Kind::Page, &self.html), (Kind::Picture, &self.svg)];
+    /// Takes away the verdicts of an earlier run, once it is known that this run's can be written.
+    fn clear_outputs(&self, lab: &Lab, origin: Origin) -> anyhow::Result<()> {
+        let named = [(Kind::Page(origin), &self.html), (Kind::Picture, &self.svg)];
         let named = || {
             named
                 .iter()
                 .filter_map(|(kind, it)| Some((it.as_ref()?, *kind)))
         };
         named().try_for_each(|(path, kind)| files::check(path, kind))?;
-        named().try_for_each(|(path, kind)| files::remove(path, kind))?;
-        self.report.as_deref().map_or(Ok(()), folder::clear)
+        if let Some(folder) = &self.report {
+            let names = folder::names(lab, self.windows_logs);
+            Folder(folder).check(&names)?;
+            folder::clear(folder, &names)?;
+        }
+        named().try_for_each(|(path, kind)| files::clear(path, kind))
     }
 
     fn print(&self, format: Format, report: &RunReport) -> anyhow::Result<()> {
@@ -298,6 +300,15 @@ impl Run {
     }
 }
 
+/// Returns the origin of a lab's reports, which tell of a real array if the lab uses one.
+pub(crate) fn origin(lab: &Lab, backend: Backend) -> Origin {
+    let has_real_array = lab.storage.iter().any(|it| it.external.is_some());
+    match has_real_array && backend != Backend::Sim {
+        true => Origin::Evidence,
+        false => Origin::Lab,
+    }
+}
+
 /// Runs a lab on real processes without printing its report. If the run does not pass, the report
 /// is written into `folder`, including its web page. An earlier report there is removed.
 pub(crate) fn trial(
@@ -308,6 +319,7 @@ pub(crate) fn trial(
 ) -> anyhow::Result<RunReport> {
     folder.map_or(Ok(()), folder::remove)?;
     let mut wanted = folder::Wanted::of(&lab, false);
+    let origin = origin(&lab, backend);
     let options = LiveRun {
         expose: None,
         speed: 1,
@@ -317,7 +329,7 @@ pub(crate) fn trial(
     if let Some(folder) = folder.filter(|_| report.verdict != Verdict::Passed) {
         wanted.page = recording.as_ref().map(page_of).transpose()?;
         wanted.report.formats.push(ReportFormat::Html);
-        folder::write(folder, &report, &wanted)?;
+        folder::write(folder, origin, &report, &wanted)?;
     }
     Ok(report)
 }

@@ -17,6 +17,7 @@ use crate::check;
 use crate::terminal::exit::Exit;
 use crate::terminal::format::Format;
 use crate::terminal::output;
+use crate::terminal::output::files::Origin;
 use crate::terminal::progress::{during, with_progress};
 
 /// Simulate each failure on a copy of a cluster: what takes it down, and the fix
@@ -78,6 +79,12 @@ pub(crate) struct Audit {
     format: Format,
 }
 
+/// The cluster to audit, and whether it is a lab or a real one.
+struct Loaded {
+    subject: Subject,
+    origin: Origin,
+}
+
 fn kinds() -> PossibleValuesParser {
     PossibleValuesParser::new(FailureKind::ALL.iter().map(|it| it.1).chain(["all"]))
 }
@@ -92,11 +99,11 @@ impl Audit {
             return Ok(Exit::Usage);
         };
         let options = self.options(acceptance);
-        let subject = match self.subject(contact)? {
-            Ok(subject) => subject,
+        let Loaded { subject, origin } = match self.subject(contact)? {
+            Ok(loaded) => loaded,
             Err(exit) => return Ok(exit),
         };
-        report::prepare(self.html.as_deref(), self.report.as_deref())?;
+        report::prepare(self.html.as_deref(), self.report.as_deref(), origin)?;
         let audit = match with_progress("forming the cluster", |it| {
             ::audit::Audit::of(&subject, &options, it)
         }) {
@@ -108,7 +115,12 @@ impl Audit {
         };
         self.print(&audit.report)?;
         during("writing the report", || {
-            report::write(self.html.as_deref(), self.report.as_deref(), &audit.report)
+            report::write(
+                self.html.as_deref(),
+                self.report.as_deref(),
+                origin,
+                &audit.report,
+            )
         })?;
         Ok(match audit.report.verdict {
             Verdict::Passed => Exit::Good,
@@ -118,7 +130,7 @@ impl Audit {
     }
 
     /// Loads the cluster to audit. On bad input, prints the error and returns the exit code.
-    fn subject(&self, contact: &mut Contact) -> anyhow::Result<Result<Subject, Exit>> {
+    fn subject(&self, contact: &mut Contact) -> anyhow::Result<Result<Loaded, Exit>> {
         let lab = match self.sources.files.as_slice() {
             [name] if !name.exists() && name.as_os_str() != "-" => {
                 let lab = check::load_with(name, &self.variables);
@@ -144,17 +156,22 @@ impl Audit {
                 read => {
                     let subject = read.and_then(|it| it.listed()).and_then(|listed| {
                         let subject = || Subject::of_listing(listed, self.generation);
-                        Ok(during("building the lab", subject)?)
+                        Ok(Loaded {
+                            subject: during("building the lab", subject)?,
+                            origin: Origin::Evidence,
+                        })
                     });
                     return subject.map_or_else(|it| self.refuse(&it).map(Err), |it| Ok(Ok(it)));
                 }
             },
         };
-        Ok(lab
-            .as_ref()
-            .map(Subject::of_lab)
-            .transpose()?
-            .ok_or(Exit::Usage))
+        let Some(lab) = lab else {
+            return Ok(Err(Exit::Usage));
+        };
+        Ok(Ok(Loaded {
+            subject: Subject::of_lab(&lab)?,
+            origin: Origin::Lab,
+        }))
     }
 
     fn refuse(&self, refusal: &Refusal) -> anyhow::Result<Exit> {

@@ -20,7 +20,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::terminal::exit::Exit;
 use crate::terminal::output;
-use crate::terminal::output::files::{self, Folder, Kind};
+use crate::terminal::output::files::Folder;
 
 #[cfg(not(feature = "suite"))]
 use self::no_bundle as bundle;
@@ -104,10 +104,7 @@ impl Contact {
         }
         transcript::start(
             match &self.folder {
-                Some(folder) => {
-                    Folder(folder).check(&[TRANSCRIPT])?;
-                    files::stream(&folder.join(TRANSCRIPT), Kind::Report, true)?
-                }
+                Some(folder) => Folder(folder).append(TRANSCRIPT)?,
                 None => tempfile::tempfile().context("cannot create a temporary file")?,
             },
             output::secrets::hide,
@@ -146,12 +143,8 @@ impl Contact {
         };
         let mut requests = transcript::finish();
         requests.as_mut().map(File::rewind).transpose()?;
-        let (mut file, path) = (
-            tempfile::tempfile_in(&folder)?,
-            folder.join(format!("looksalive-{command}.zip")),
-        );
+        let mut file = tempfile::tempfile_in(&folder)?;
         bundle::write(&self, requests, &mut file)?;
-        files::copy(&path, Kind::Zip.into(), file)?;
-        Ok(path)
+        Folder(&folder).copy(&format!("looksalive-{command}.zip"), file)
     }
 }

@@ -15,11 +15,13 @@ use crate::arguments::units;
 use crate::terminal::exit::Exit;
 use crate::terminal::format::Format;
 use crate::terminal::output;
-use crate::terminal::output::files::{self, Folder, Kind};
+use crate::terminal::output::files::{self, Folder, Kind, Origin};
 use crate::terminal::progress::{during, with_progress};
 
 /// The name of the report in the folder of `--report`.
 const JSON_FILE: &str = "why.json";
+/// Logs do not say whether a lab has written them, so each report counts as evidence.
+const PAGE: Kind = Kind::Page(Origin::Evidence);
 
 /// Find in a cluster's logs what is still down, how to get it back, and why it failed
 ///
@@ -95,7 +97,7 @@ impl Why {
 
     fn explain(&self, contact: &mut Contact) -> anyhow::Result<Exit> {
         if let Some(path) = &self.html {
-            files::check(path, Kind::Page)?;
+            files::check(path, PAGE)?;
         }
         if let Some(folder) = &self.report {
             Folder(folder).check(&[JSON_FILE])?;
@@ -127,18 +129,13 @@ impl Why {
             Format::Json => json.clone(),
         })?;
         if let Some(path) = &self.html {
-            files::write(
-                path,
-                Kind::Page,
-                during("writing the report", || report.html()),
-            )?;
+            files::write(path, PAGE, during("writing the report", || report.html()))?;
         }
         if let Some(folder) = self.report.as_deref().map(Folder) {
             let mut written = Vec::from_iter(labs(&report));
             written.push((JSON_FILE.to_owned(), &json));
-            folder.write(written.iter().cloned())?;
-            let is_new = |name: &str| written.iter().any(|it| it.0 == name);
-            folder.clear(|name| is_of_report(name.as_ref()) && !is_new(name))?;
+            folder.clear(&[JSON_FILE], |name| is_of_report(name.as_ref()))?;
+            folder.write(Origin::Evidence, written)?;
         }
         if logs.is_empty() {
             output::error(why::NOTHING_UNDERSTOOD);

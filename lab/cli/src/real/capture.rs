@@ -13,7 +13,7 @@ use clap::Args;
 use crate::running::requests;
 use crate::terminal::exit::Exit;
 use crate::terminal::output;
-use crate::terminal::output::files::{self, Kind};
+use crate::terminal::output::files::{self, Kind, Origin};
 
 /// Stream a running lab's frames to Wireshark, or as pcapng to a pipe or file
 #[derive(Debug, Args)]
@@ -47,7 +47,7 @@ impl Capture {
 
     fn sink(&self) -> anyhow::Result<File> {
         if let Some(path) = self.output.as_ref().filter(|it| it.as_os_str() != "-") {
-            return files::stream(path, Kind::Capture, false);
+            return files::stream(path, Kind::Capture(Origin::Evidence));
         }
         if !io::stdout().is_terminal() {
             return Ok(io::stdout().as_fd().try_clone_to_owned()?.into());

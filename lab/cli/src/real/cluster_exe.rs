@@ -16,7 +16,7 @@ use lab_live::cluster_exe::NAMES;
 
 use crate::running::requests;
 use crate::terminal::output;
-use crate::terminal::output::files::{self, Replaces};
+use crate::terminal::output::files::{self, Origin, Replaces};
 use objects::Object;
 use syntax::{Given, Line, Switch};
 
@@ -242,7 +242,7 @@ impl Client {
                 .value(Switch::Copy)
                 .map(|it| self.on_drive(&own, it).join(name));
             let own = self.on_drive(node, r"C:\Windows\Cluster\Reports\Cluster.log");
-            let copy = copy.map(|it| (it, files::Kind::ClusterLog.into()));
+            let copy = copy.map(|it| (it, files::Kind::ClusterLog(Origin::Evidence).into()));
             for (path, replaces) in [(own, Replaces::Anything)].into_iter().chain(copy) {
                 let folder = files::Folder(path.parent().unwrap_or(Path::new("."))).create();
                 let done = folder.and_then(|()| files::write(&path, replaces, &bytes));

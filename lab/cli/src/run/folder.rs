@@ -13,7 +13,7 @@ use lab_report::report::{RunLog, RunReport, Verdict};
 use serde::Serialize;
 
 use super::{json, junit, libtest, tap};
-use crate::terminal::output::files::{Folder, Refusal};
+use crate::terminal::output::files::{Folder, Origin};
 
 const JSON_FILE: &str = "report.json";
 const JUNIT_FILE: &str = "junit.xml";
@@ -24,6 +24,15 @@ const PAGE_FILE: &str = "report.html";
 const CAPTURE_FILE: &str = "capture.pcapng";
 pub(super) const CRASH_STATE: &str = "crash-state";
 const BUNDLE_FILE: &str = "bundle.tar";
+/// The files that only the reports on real clusters and arrays have.
+const OF_REAL_SUBJECTS: [&str; 6] = [
+    "looksalive-run.zip",
+    "looksalive-conformance.zip",
+    "transcript.ndjson",
+    "logs",
+    "report.txt",
+    "commands.log",
+];
 
 /// The lab file's report settings, and the artefacts to write that are not part of `RunReport`.
 pub(super) struct Wanted {
@@ -53,8 +62,8 @@ impl Wanted {
     }
 }
 
-/// Checks before a run that the files of its report can be written.
-pub(super) fn check(folder: &Path, lab: &Lab, windows_logs: bool) -> anyhow::Result<()> {
+/// Returns the files that the report of a lab is sure to have.
+pub(super) fn names(lab: &Lab, windows_logs: bool) -> Vec<String> {
     let traced = (lab.report.keep_trace != Keep::Never).then_some(EVENTS_FILE);
     let formats = lab.report.formats.iter().map(|it| file_of(*it));
     let names = [JSON_FILE, JUNIT_FILE]
@@ -63,12 +72,12 @@ pub(super) fn check(folder: &Path, lab: &Lab, windows_logs: bool) -> anyhow::Res
         .chain(formats);
     let nodes = lab.cluster.members.iter().filter(|_| windows_logs);
     let logs = nodes.map(|it| windows_file(it, "").0);
-    Folder(folder).check(&Vec::from_iter(names.map(str::to_owned).chain(logs)))
+    Vec::from_iter(names.map(str::to_owned).chain(logs))
 }
 
-/// Removes the files of an earlier run, which would be taken for this one's. A crash state stays,
-/// because a repaired server is tested on it.
-pub(crate) fn clear(folder: &Path) -> anyhow::Result<()> {
+/// Makes room for the `needed` files of a verdict, and takes away the rest of an earlier one on any
+/// subject. A crash state stays, because a repaired server is tested on it.
+pub(crate) fn clear(folder: &Path, needed: &[impl AsRef<str>]) -> anyhow::Result<()> {
     let fixed = [
         JSON_FILE,
         JUNIT_FILE,
@@ -80,50 +89,37 @@ pub(crate) fn clear(folder: &Path) -> anyhow::Result<()> {
         BUNDLE_FILE,
     ];
     let starts = ["cluster-", "history-", "output-"];
-    Folder(folder).clear(|name| {
+    Folder(folder).clear(needed, |name| {
         fixed.contains(&name)
+            || OF_REAL_SUBJECTS.contains(&name)
             || starts.iter().any(|it| name.starts_with(it))
             || name.ends_with("_cluster.log")
     })
 }
 
-/// Removes a report with its crash state, and its folder unless that has other files.
+/// Takes away a report, and its folder unless that has other files.
 pub(super) fn remove(folder: &Path) -> anyhow::Result<()> {
-    remove_crash_state(&folder.join(CRASH_STATE))?;
-    clear(folder)?;
+    clear(folder, &[JSON_FILE])?;
     let _not_empty = fs::remove_dir(folder);
     Ok(())
 }
 
-/// Removes a saved crash state. Its images are too large to verify, so they go with their JSON.
-fn remove_crash_state(folder: &Path) -> anyhow::Result<()> {
-    let description = folder.join(CrashState::FILE);
-    let was_saved = description.exists();
-    Folder(folder).clear(|name| name == CrashState::FILE)?;
-    if was_saved && !description.exists() {
-        for entry in fs::read_dir(folder)? {
-            let path = entry?.path();
-            if path.extension().is_some_and(|it| it == "img") {
-                fs::remove_file(path)?;
-            }
-        }
-    }
-    let _not_empty = fs::remove_dir(folder);
-    Ok(())
-}
-
-fn save_crash_state(folder: &Path, state: &CrashState, images: &Images) -> anyhow::Result<()> {
-    let because = || format!("cannot save the crash state in {}", folder.display());
-    remove_crash_state(folder).with_context(because)?;
-    if folder.exists() {
-        return Err(Refusal::Exists).with_context(because);
-    }
-    Folder(folder).write([(CrashState::FILE, serde_json::to_vec_pretty(state)?)])?;
-    images.0(folder).with_context(because)
+/// Saves a crash state as evidence, because a real server does not write the same bytes again.
+fn save_crash_state(report: &Path, state: &CrashState, images: &Images) -> anyhow::Result<()> {
+    let folder = Folder(report).subfolder(CRASH_STATE)?;
+    let description = [(CrashState::FILE, serde_json::to_vec_pretty(state)?)];
+    Folder(&folder).write(Origin::Evidence, description)?;
+    images.0(&folder)
+        .with_context(|| format!("cannot save the crash state in {}", folder.display()))
 }
 
 /// Writes all files of a report.
-pub(super) fn write(folder: &Path, report: &RunReport, wanted: &Wanted) -> anyhow::Result<()> {
+pub(super) fn write(
+    folder: &Path,
+    origin: Origin,
+    report: &RunReport,
+    wanted: &Wanted,
+) -> anyhow::Result<()> {
     let mut files = vec![
         (JSON_FILE.to_owned(), json(report)?),
         (JUNIT_FILE.to_owned(), junit::document(report)?),
@@ -167,9 +163,9 @@ pub(super) fn write(folder: &Path, report: &RunReport, wanted: &Wanted) -> anyho
     });
     let bundled = bundled.transpose()?;
     files.extend(bundled.as_deref().map(|it| (BUNDLE_FILE, it)));
-    Folder(folder).write(files)?;
+    Folder(folder).write(origin, files)?;
     match report.crash_state.as_ref().map(|it| (it, &it.images)) {
-        Some((state, Some(images))) => save_crash_state(&folder.join(CRASH_STATE), state, images),
+        Some((state, Some(images))) => save_crash_state(folder, state, images),
         _ => Ok(()),
     }
 }

@@ -15,6 +15,7 @@ use crate::running::{requests, show};
 use crate::terminal::exit::Exit;
 use crate::terminal::format::Format;
 use crate::terminal::output;
+use crate::terminal::output::files::{Folder, Origin};
 
 /// Administer the cluster of a running lab
 #[derive(Debug, Args)]
@@ -129,7 +130,7 @@ impl Cluster {
             logs.iter()
                 .map(|it| folder.join(&it.0).display().to_string()),
         );
-        output::files::Folder(folder).write(logs)?;
+        Folder(folder).write(Origin::Evidence, logs)?;
         output::print(&match self.format {
             Format::Json => output::json(paths)?,
             _ => paths.join("\n") + "\n",

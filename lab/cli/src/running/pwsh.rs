@@ -19,7 +19,7 @@ use super::requests;
 use crate::real::shell as system;
 use crate::terminal::exit::Exit;
 use crate::terminal::output;
-use crate::terminal::output::files::{self, Kind};
+use crate::terminal::output::files::{self, Kind, Origin};
 
 /// Start PowerShell with the FailoverClusters module for a running lab
 #[derive(Debug, Args)]
@@ -186,8 +186,8 @@ fn save(path: &Path) -> anyhow::Result<Exit> {
     let mut bytes = Vec::new();
     io::stdin().read_to_end(&mut bytes)?;
     let kind = match path.extension().is_some_and(|it| it == "log") {
-        true => Kind::ClusterLog,
-        false => Kind::Page,
+        true => Kind::ClusterLog(Origin::Evidence),
+        false => Kind::Page(Origin::Lab),
     };
     files::write(path, kind, bytes)?;
     Ok(Exit::Good)

@@ -18,7 +18,7 @@ use serde_json::Value;
 
 use crate::arguments::shard::Shard;
 use crate::terminal::output;
-use crate::terminal::output::files::{self, Replaces};
+use crate::terminal::output::files::{self, Folder, Origin, Replaces};
 
 #[cfg(feature = "suite")]
 pub(crate) use census::{Census, read_all};
@@ -56,6 +56,10 @@ impl Work {
             program: hash(&own),
         })
     }
+
+    fn is_conformance(&self) -> bool {
+        self.command.first().is_some_and(|it| it == "conformance")
+    }
 }
 
 /// The contents of a shard's file.
@@ -82,15 +86,16 @@ pub(crate) struct Earlier<F> {
 /// The writer of a shard's file.
 #[derive(Debug)]
 pub(crate) struct Journal {
-    path: PathBuf,
+    folder: PathBuf,
     work: Work,
     shard: Shard,
+    origin: Origin,
     saved: Instant,
 }
 
 impl Journal {
     /// Opens a shard's file. Also returns the results of an interrupted attempt at the same run.
-    /// Those of a finished run are removed, because its subject may have changed since.
+    /// Those of a finished run are taken away, because its subject may have changed since.
     ///
     /// # Errors
     /// When the folder cannot be used, or has results of another run.
@@ -98,6 +103,7 @@ impl Journal {
         folder: &Path,
         work: Work,
         shard: Option<Shard>,
+        origin: Origin,
     ) -> anyhow::Result<(Self, Option<Earlier<F>>)> {
         let shard = shard.unwrap_or(WHOLE);
         fs::create_dir_all(folder)
@@ -105,18 +111,23 @@ impl Journal {
         let path = folder.join(name(shard));
         let mut earlier = None;
         if path.exists() {
-            let (before, saved): (Record<F>, _) = (read(&path)?, written_at(&path)?);
+            let before: Record<Value> = read(&path)?;
+            let saved = written_at(&path)?;
             let shown = path.display();
+            let is_same = before.work.command == work.command
+                && before.work.program == work.program
+                && before.shard == shard;
+            // That of a whole suite is only a part of its report, which any other run replaces.
+            let is_of_report = before.complete && shard == WHOLE && before.work.is_conformance();
             ensure!(
-                (&before.work.command, &before.work.program, before.shard)
-                    == (&work.command, &work.program, shard),
+                is_same || is_of_report,
                 "{shown} is of another run or of another build of looksalive; take another folder"
             );
             if before.complete {
                 output::error(&format!(
                     "testing again; this replaces the results of {saved}"
                 ));
-                fs::remove_file(&path).with_context(|| format!("cannot remove {shown}"))?;
+                Folder(folder).clear(&[name(shard)], |_| false)?;
             } else {
                 ensure!(
                     before.work == work,
@@ -124,15 +135,16 @@ impl Journal {
                      settings differ; take another folder, or delete that file"
                 );
                 earlier = Some(Earlier {
-                    found: before.found,
+                    found: read(&path)?.found,
                     saved,
                 });
             }
         }
         let journal = Self {
-            path,
+            folder: folder.to_owned(),
             work,
             shard,
+            origin,
             saved: Instant::now(),
         };
         Ok((journal, earlier))
@@ -170,8 +182,15 @@ impl Journal {
             complete,
             found,
         };
+        let name = name(self.shard);
+        let bytes = serde_json::to_vec(&record)?;
         // `open` has refused any file that is not a result of this run.
-        files::write(&self.path, Replaces::Anything, serde_json::to_vec(&record)?)
+        files::write(&self.folder.join(&name), Replaces::Anything, &bytes)?;
+        match complete {
+            // The same bytes again, now with the checksum and origin that the next run goes by.
+            true => Folder(&self.folder).write(self.origin, [(name, bytes)]),
+            false => Ok(()),
+        }
     }
 }
 

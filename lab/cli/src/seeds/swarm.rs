@@ -33,6 +33,7 @@ use crate::seeds::shrink;
 use crate::terminal::exit::Exit;
 use crate::terminal::format::Format;
 use crate::terminal::output;
+use crate::terminal::output::files::Origin;
 pub(crate) use tally::Tally;
 
 /// The default virtual duration of fault injection for a simulated seed.
@@ -220,7 +221,9 @@ impl Swarm {
         };
         let argv = self.attack.argv(self.attack.file.as_deref());
         let work = Work::of(argv, lab.map(|it| it.text.as_str()))?;
-        let (journal, found) = Journal::open::<Tally>(folder, work, shard)?;
+        let backend = self.attack.backend.unwrap_or(Backend::Sim);
+        let origin = lab.map_or(Origin::Lab, |it| crate::run::origin(it, backend));
+        let (journal, found) = Journal::open::<Tally>(folder, work, shard, origin)?;
         let Some(Earlier {
             found: mut tally,
             saved,

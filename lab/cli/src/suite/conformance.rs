@@ -69,8 +69,9 @@ pub(crate) struct Run {
     #[arg(long, value_name = "I/N", value_parser = units::shard)]
     pub(crate) shard: Option<Shard>,
     /// Write report.html, report.json and junit.xml into this folder, or of a shard the results for
-    /// `merge`. An interrupted run resumes from it, a finished one is replaced. For a disk array it
-    /// gets the report, and all commands with their replies
+    /// `merge`. An interrupted run resumes from it. A finished one is replaced, or moved to
+    /// `earlier` if its subject was real. For a disk array it gets the report, and all commands
+    /// with their replies
     #[arg(long, value_name = "DIR")]
     pub(crate) report: Option<PathBuf>,
     #[command(flatten)]

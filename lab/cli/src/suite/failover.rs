@@ -22,10 +22,11 @@ use crate::run::{RealFlags, junit};
 use crate::terminal::exit::Exit;
 use crate::terminal::format::Format;
 use crate::terminal::output;
-use crate::terminal::output::files::{self, Folder, Kind};
+use crate::terminal::output::files::{self, Folder, Kind, Origin};
 
 /// The files of `--report`.
 const FILES: [&str; 3] = ["report.json", "report.html", "junit.xml"];
+const PAGE: Kind = Kind::Page(Origin::Evidence);
 /// The permissions for a cluster without a subject file, for which the user's consent stands.
 const BY_CONSENT: [May; 5] = [
     May::DisturbRoles,
@@ -85,12 +86,12 @@ pub(crate) fn run(
             output::error(&format!("nothing was changed: {why}"));
             return Ok(Exit::Usage);
         }
-        page.map_or(Ok(()), |it| files::check(it, Kind::Page))?;
+        page.map_or(Ok(()), |it| files::check(it, PAGE))?;
         if let Some(folder) = folder {
             Folder(folder).check(&FILES)?;
-            crate::run::folder::clear(folder)?;
+            crate::run::folder::clear(folder, &FILES)?;
         }
-        page.map_or(Ok(()), |it| files::remove(it, Kind::Page))?;
+        page.map_or(Ok(()), |it| files::clear(it, PAGE))?;
         running = Some(RUNNING.lock().unwrap_or_else(PoisonError::into_inner));
         let mut record = Record {
             broken,
@@ -316,7 +317,7 @@ fn write(record: &Record, page: Option<&Path>, folder: Option<&Path>) -> anyhow:
         cases.collect(),
     )?;
     let named = FILES.into_iter().zip([&json, &html, &xml]);
-    folder.map_or(Ok(()), |it| Folder(it).write(named))?;
-    page.map_or(Ok(()), |it| files::write(it, Kind::Page, &html))?;
+    folder.map_or(Ok(()), |it| Folder(it).write(Origin::Evidence, named))?;
+    page.map_or(Ok(()), |it| files::write(it, PAGE, &html))?;
     Ok(())
 }

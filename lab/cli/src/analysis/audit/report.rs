@@ -4,18 +4,24 @@ use std::path::Path;
 
 use audit::Report;
 
-use crate::terminal::output::files::{self, Folder, Kind};
+use crate::terminal::output::files::{self, Folder, Kind, Origin};
 
 const JSON_FILE: &str = "audit.json";
 
-/// Checks before a long audit that its report can be written, and removes an earlier verdict.
-pub(super) fn prepare(page: Option<&Path>, folder: Option<&Path>) -> anyhow::Result<()> {
-    page.map_or(Ok(()), |it| files::check(it, Kind::Page))?;
+/// Checks before a long audit that its report can be written, and takes away an earlier verdict.
+pub(super) fn prepare(
+    page: Option<&Path>,
+    folder: Option<&Path>,
+    origin: Origin,
+) -> anyhow::Result<()> {
+    page.map_or(Ok(()), |it| files::check(it, Kind::Page(origin)))?;
     if let Some(folder) = folder.map(Folder) {
         folder.check(&[JSON_FILE])?;
-        folder.clear(|name| name == JSON_FILE || name.starts_with("finding-"))?;
+        folder.clear(&[JSON_FILE], |name| {
+            name.starts_with("finding-") || name == "looksalive-audit.zip"
+        })?;
     }
-    page.map_or(Ok(()), |it| files::remove(it, Kind::Page))
+    page.map_or(Ok(()), |it| files::clear(it, Kind::Page(origin)))
 }
 
 pub(super) fn lab_name(finding: usize) -> String {
@@ -25,9 +31,12 @@ pub(super) fn lab_name(finding: usize) -> String {
 pub(super) fn write(
     page: Option<&Path>,
     folder: Option<&Path>,
+    origin: Origin,
     report: &Report,
 ) -> anyhow::Result<()> {
-    page.map_or(Ok(()), |it| files::write(it, Kind::Page, report.html()))?;
+    page.map_or(Ok(()), |it| {
+        files::write(it, Kind::Page(origin), report.html())
+    })?;
     let Some(folder) = folder else {
         return Ok(());
     };
@@ -36,5 +45,8 @@ pub(super) fn write(
         .zip(&report.findings)
         .filter(|(_, it)| !it.lab.is_empty())
         .map(|(number, it)| (lab_name(number), &it.lab));
-    Folder(folder).write([(JSON_FILE.to_owned(), &json)].into_iter().chain(labs))
+    Folder(folder).write(
+        origin,
+        [(JSON_FILE.to_owned(), &json)].into_iter().chain(labs),
+    )
 }

@@ -10,6 +10,7 @@ use zip::write::SimpleFileOptions;
 use zip::{ZipArchive, ZipWriter};
 
 use super::{Contact, LISTING, Manifest, TRANSCRIPT, VERSION};
+use crate::terminal::output::files::Folder;
 
 const MANIFEST: &str = "looksalive.json";
 const MANIFEST_BYTES_MAX: u64 = 1 << 20;
@@ -145,9 +146,9 @@ fn options() -> SimpleFileOptions {
 
 impl Contact {
     /// Unpacks the logs into the folder of `--report`, if there is one.
-    pub(crate) fn unpack_logs(&self) -> io::Result<()> {
+    pub(crate) fn unpack_logs(&self) -> anyhow::Result<()> {
         if let Some((logs, folder)) = self.logs.as_ref().zip(self.folder.as_ref()) {
-            ZipArchive::new(logs)?.extract(folder.join("logs"))?;
+            ZipArchive::new(logs)?.extract(Folder(folder).subfolder("logs")?)?;
         }
         Ok(())
     }

@@ -122,6 +122,11 @@ fn read_path(path: &Path, reader: &mut Reader, progress: Progress<'_>) -> io::Re
     }
     let files = files_below(path)?.into_iter();
     let (reports, files): (Vec<_>, Vec<_>) = files.partition(|it| super::is_of_report(it));
+    let is_earlier = |file: &PathBuf| {
+        let mut folders = file.ancestors().take_while(|it| *it != path);
+        folders.any(files::has_earlier_files)
+    };
+    let (earlier, files): (Vec<_>, Vec<_>) = files.into_iter().partition(is_earlier);
     let (logs, others): (Vec<_>, Vec<_>) = files.into_iter().partition(|it| may_be_log(it));
     for log in logs {
         // A locked file must not prevent reading the others.
@@ -131,6 +136,7 @@ fn read_path(path: &Path, reader: &mut Reader, progress: Progress<'_>) -> io::Re
     }
     for (skipped, reason) in [
         (others, "its ending is not that of a log"),
+        (earlier, "it is of an earlier report"),
         (reports, "`why --report` writes a file of that name"),
     ] {
         let names = Vec::from_iter(skipped.iter().map(|it| it.display().to_string()));

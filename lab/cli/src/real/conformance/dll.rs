@@ -15,6 +15,7 @@ use crate::suite::conformance::{Run, nothing};
 use crate::suite::subject::Kind;
 use crate::terminal::exit::Exit;
 use crate::terminal::output;
+use crate::terminal::output::files::Origin;
 
 static INTERRUPTED: AtomicBool = AtomicBool::new(false);
 
@@ -61,7 +62,7 @@ impl Run {
         };
         if let Some(folder) = &self.report {
             folder::check(folder)?;
-            crate::run::folder::clear(folder)?;
+            folder::clear(folder)?;
         }
         ctrlc::set_handler(|| INTERRUPTED.store(true, Ordering::Relaxed))?;
         // The summary style only applies to clusters, so a DLL gets text instead.
@@ -82,7 +83,7 @@ impl Run {
                 ("DLL", width.to_string()),
                 ("Resource type", subject.type_name),
             ];
-            folder::write(folder, &results, about)?;
+            folder::write(folder, Origin::Evidence, &results, about)?;
         }
         results.print(style)
     }

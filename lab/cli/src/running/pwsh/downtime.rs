@@ -11,7 +11,7 @@ use anyhow::{Context, bail};
 use crate::running::requests;
 use crate::terminal::exit::Exit;
 use crate::terminal::output;
-use crate::terminal::output::files::{self, Kind};
+use crate::terminal::output::files::{self, Kind, Origin};
 
 /// Runs the shell and prints the outages. The inner error says why the shell did not start.
 pub(super) fn measure(
@@ -20,8 +20,7 @@ pub(super) fn measure(
     report: Option<&Path>,
 ) -> anyhow::Result<io::Result<Exit>> {
     if let Some(path) = report {
-        files::check(path, Kind::Report)?;
-        files::remove(path, Kind::Report)?;
+        files::clear(path, Kind::Report(Origin::Lab))?;
     }
     restart_measurement(lab)?;
     let status = match shell.status() {
@@ -31,7 +30,7 @@ pub(super) fn measure(
     let roles = restart_measurement(lab).context("the downtime is not known")?;
     if let Some(path) = report {
         let document = serde_json::json!({ "exit-code": status.code(), "roles": roles });
-        files::write(path, Kind::Report, output::json(document)?)?;
+        files::write(path, Kind::Report(Origin::Lab), output::json(document)?)?;
     }
     output::print(&table(&roles))?;
     if !status.success() {

@@ -12,7 +12,7 @@ use super::printing::Results;
 use crate::run::case::Case;
 use crate::run::junit;
 use crate::suite::svg;
-use crate::terminal::output::files::Folder;
+use crate::terminal::output::files::{Folder, Origin};
 
 pub(super) const JSON: &str = "report.json";
 const FILES: [&str; 3] = [JSON, "report.html", "junit.xml"];
@@ -30,9 +30,15 @@ pub(crate) fn check(folder: &Path) -> anyhow::Result<()> {
     Folder(folder).check(&FILES)
 }
 
+/// Takes away an earlier report.
+pub(crate) fn clear(folder: &Path) -> anyhow::Result<()> {
+    crate::run::folder::clear(folder, &FILES)
+}
+
 /// Writes the files. The head of the page begins with `facts`.
 pub(crate) fn write(
     folder: &Path,
+    origin: Origin,
     results: &Results,
     facts: Vec<(&'static str, String)>,
 ) -> anyhow::Result<()> {
@@ -48,7 +54,7 @@ pub(crate) fn write(
         Some(date.clone()),
     ))?);
     let xml = junit::of_suites(reports.iter().map(suite))?;
-    Folder(folder).write(FILES.into_iter().zip([json, page.to_string(), xml]))
+    Folder(folder).write(origin, FILES.into_iter().zip([json, page.to_string(), xml]))
 }
 
 fn suite(report: &Report) -> (TestSuite, Vec<Case>) {

@@ -13,6 +13,7 @@ use super::{Opened, Suite};
 use crate::arguments::shard::Shard;
 use crate::seeds::results::{Earlier, Journal, Work};
 use crate::terminal::output;
+use crate::terminal::output::files::Origin;
 
 /// All runs of a shard, including those from before a restart.
 pub(super) struct KeptRuns {
@@ -23,8 +24,13 @@ pub(super) struct KeptRuns {
 
 impl KeptRuns {
     /// Opens the shard's file and loads the runs of an interrupted attempt.
-    pub(super) fn open(folder: &Path, work: Work, shard: Option<Shard>) -> anyhow::Result<Self> {
-        let (journal, earlier) = Journal::open::<Vec<Kept>>(folder, work, shard)?;
+    pub(super) fn open(
+        folder: &Path,
+        work: Work,
+        shard: Option<Shard>,
+        origin: Origin,
+    ) -> anyhow::Result<Self> {
+        let (journal, earlier) = Journal::open::<Vec<Kept>>(folder, work, shard, origin)?;
         let (mut runs, mut resumed) = (Vec::new(), None);
         if let Some(Earlier { found, saved }) = earlier {
             output::error(&format!("going on, with {} runs done before", found.len()));
@@ -100,7 +106,7 @@ mod tests {
                 lab: Some(cluster.to_owned()),
                 program: String::new(),
             };
-            KeptRuns::open(folder.path(), work, None)
+            KeptRuns::open(folder.path(), work, None, Origin::Evidence)
         };
         let case = "looks-alive/asked-every-five-seconds";
         let found = json!([{ "case": case, "generation": "2022", "verdict": "passed" }]);
@@ -122,8 +128,13 @@ mod tests {
     #[test]
     fn a_failure_is_on_the_disk_before_the_shard_can_be_killed() {
         let folder = tempfile::tempdir().unwrap();
-        let runs =
-            KeptRuns::open(folder.path(), Work::of(Vec::new(), None).unwrap(), None).unwrap();
+        let runs = KeptRuns::open(
+            folder.path(),
+            Work::of(Vec::new(), None).unwrap(),
+            None,
+            Origin::Lab,
+        )
+        .unwrap();
         let case = "looks-alive/asked-every-five-seconds";
         let found = json!([{ "case": case, "generation": "2022", "verdict": "failed" }]);
         let kept: Vec<Kept> = serde_json::from_value(found.clone()).unwrap();

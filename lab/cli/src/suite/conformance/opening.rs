@@ -72,9 +72,6 @@ impl Opened {
                 cluster,
                 began.elapsed() + Duration::from_secs(60),
             );
-            if let Err(why) = contact.unpack_logs() {
-                output::error(&format!("the logs cannot be unpacked: {why}"));
-            }
         }
     }
 }

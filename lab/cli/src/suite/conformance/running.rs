@@ -17,6 +17,7 @@ use crate::arguments::backend::Backend;
 use crate::arguments::shard::{self, Shard};
 use crate::terminal::exit::Exit;
 use crate::terminal::output;
+use crate::terminal::output::files::Origin;
 
 impl Run {
     pub(super) fn run(&self, contact: &mut Contact) -> anyhow::Result<Exit> {
@@ -55,13 +56,18 @@ impl Run {
         let results = Results::of(reports);
         let folder = self.folder_of_page(shard);
         // The verdict is printed even if the files cannot be written.
-        let written = folder.map_or(Ok(()), |it| folder::write(it, &results, Vec::new()));
+        let written = folder.map_or(Ok(()), |it| {
+            folder::write(it, self.suite.origin(), &results, Vec::new())
+        });
         let printed = results.print(self.style());
         for (opened, report) in clusters.iter().zip(results.reports()) {
             let exit = exit(report.exit_code());
             if exit == Exit::Inconclusive || (exit == Exit::Failed && self.report.is_some()) {
                 opened.gather_logs(contact, began);
             }
+        }
+        if let Err(why) = contact.unpack_logs() {
+            output::error(&format!("the logs cannot be unpacked: {why:#}"));
         }
         written.and(printed)
     }
@@ -83,10 +89,10 @@ impl Run {
             return Ok(all.map(|(on, it)| self.play(&it, on, &nobody)).collect());
         };
         self.folder_of_page(shard).map_or(Ok(()), folder::check)?;
-        let kept = KeptRuns::open(folder, kept::work(&self.suite, clusters)?, shard)?;
+        let work = kept::work(&self.suite, clusters)?;
+        let kept = KeptRuns::open(folder, work, shard, self.suite.origin())?;
         // An earlier report would be taken for that of this run, if this is interrupted.
-        self.folder_of_page(shard)
-            .map_or(Ok(()), crate::run::folder::clear)?;
+        self.folder_of_page(shard).map_or(Ok(()), folder::clear)?;
         for (subject, (opened, selection)) in all.enumerate() {
             let done = kept.done(subject)?;
             let selection = Selection { done, ..selection };
@@ -140,6 +146,13 @@ impl Suite {
             Chosen::Real(_) => report,
         });
         Ok(described.collect())
+    }
+
+    fn origin(&self) -> Origin {
+        match self.has_real_cluster() {
+            true => Origin::Evidence,
+            false => Origin::Lab,
+        }
     }
 
     /// Returns the speed of the emulator's clock, or `None` for virtual time.

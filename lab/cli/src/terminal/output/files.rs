@@ -1,7 +1,10 @@
-//! Writes the files that commands produce. Start reading at [`put`].
+//! Writes the files that commands produce. Start reading at [`fate`], which alone decides what
+//! becomes of a file that is in the way.
 //!
-//! An output never replaces an input of the running command, or contents that looksalive did not
-//! write. It replaces a file atomically, so that a failure leaves the old one.
+//! An output never replaces an input of the running command, evidence, or contents that looksalive
+//! did not write. It replaces a file atomically, so that a failure leaves the old one.
+
+mod earlier;
 
 use std::fmt::{self, Display, Formatter};
 use std::fs::{self, File};
@@ -12,8 +15,10 @@ use std::sync::{Mutex, PoisonError};
 use anyhow::{Context, ensure};
 use tempfile::NamedTempFile;
 
-use super::origin::{self, Checksum};
-pub(crate) use super::origin::{Kind, LIST};
+pub(crate) use self::earlier::has_earlier_files;
+use self::earlier::set_aside;
+use super::origin::{self, Checksum, Identity};
+pub(crate) use super::origin::{Kind, LIST, Origin};
 use super::secrets;
 
 /// The most room that [`check`] tries out on the disk.
@@ -37,7 +42,7 @@ impl Display for Refusal {
             Self::Foreign(kind) => write!(
                 f,
                 "that file is no {} that looksalive wrote, or was changed since",
-                kind.label()
+                kind.noun()
             )?,
             Self::Exists => write!(f, "it exists already")?,
         }
@@ -52,10 +57,28 @@ impl std::error::Error for Refusal {}
 pub(crate) enum Replaces {
     /// No file: the output is the user's to edit.
     Nothing,
-    /// An unchanged output of this kind.
+    /// An unchanged output of this kind. The user has named the file, so any other is refused.
     Earlier(Kind),
-    /// Any file, because the user has asked for that or the caller has checked its contents.
+    /// The same in a [`Folder`]. The user cannot choose another name, so any other is set aside.
+    InFolder(Kind),
+    /// Any file but evidence, because the user has asked for that or the caller has checked it.
     Anything,
+}
+
+impl Replaces {
+    fn kind(self) -> Option<Kind> {
+        match self {
+            Self::Earlier(kind) | Self::InFolder(kind) => Some(kind),
+            Self::Nothing | Self::Anything => None,
+        }
+    }
+}
+
+/// What becomes of a file whose name an output takes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Fate {
+    Deleted,
+    SetAside,
 }
 
 impl From<Kind> for Replaces {
@@ -96,38 +119,19 @@ pub(crate) fn check(path: &Path, replaces: impl Into<Replaces>) -> anyhow::Resul
     probe(path, replaces.into()).with_context(|| cannot_write(path))
 }
 
-/// Opens an output that grows while the command runs. It begins empty, unless it `appends`.
-pub(crate) fn stream(path: &Path, kind: Kind, appends: bool) -> anyhow::Result<File> {
-    let open = || {
-        let path = match Place::of(path)? {
-            Place::Stream => return open_stream(path),
-            Place::File(path) => path,
-        };
-        permit(&path, kind.into(), None)?;
-        if !appends {
-            temporary(&path, kind.into())?.persist(&path)?;
-        }
-        Ok(File::options()
-            .create(true)
-            .read(true)
-            .append(true)
-            .open(path)?)
-    };
-    open().with_context(|| cannot_write(path))
+/// Creates an output that grows while the command runs. Its kind is evidence.
+#[cfg(live)]
+pub(crate) fn stream(path: &Path, kind: Kind) -> anyhow::Result<File> {
+    begin_stream(path, kind, kind.into()).with_context(|| cannot_write(path))
 }
 
-/// Removes an earlier output, which after an interruption would be taken for this run's. Any
-/// other file stays, and so does a link, whose target is emptied.
-pub(crate) fn remove(path: &Path, kind: Kind) -> anyhow::Result<()> {
-    let remove = || match fs::canonicalize(path) {
-        Ok(file) if is_stream(path) || !file.is_file() => Ok(()),
-        Ok(file) if permit(&file, kind.into(), None).is_ok() => match path.is_symlink() {
-            true => File::create(file).map(drop),
-            false => fs::remove_file(path),
-        },
-        _ => Ok(()),
-    };
-    remove().with_context(|| format!("cannot remove the outdated {}", path.display()))
+/// Takes away an earlier output, which after an interruption would be taken for this run's.
+///
+/// # Errors
+/// As for [`check`].
+pub(crate) fn clear(path: &Path, kind: Kind) -> anyhow::Result<()> {
+    check(path, kind)?;
+    vacate(&[path.to_owned()], |_| kind.into())
 }
 
 /// The folder of a report, whose files looksalive names.
@@ -147,35 +151,144 @@ impl Folder<'_> {
     pub(crate) fn check(self, names: &[impl AsRef<str>]) -> anyhow::Result<()> {
         self.create()?;
         let mut names = names.iter().map(AsRef::as_ref);
-        names.try_for_each(|it| check(&self.0.join(it), Kind::in_folder(it)))
+        names.try_for_each(|it| check(&self.0.join(it), in_folder(it)))
     }
 
-    /// Removes those earlier outputs whose names are `outdated`, as [`remove`] does.
-    pub(crate) fn clear(self, outdated: impl Fn(&str) -> bool) -> anyhow::Result<()> {
+    /// Takes away an earlier report, which after an interruption would be taken for this run's:
+    /// whatever has one of the `needed` names, and those of our outputs that are `outdated`. An
+    /// outdated name may as well be that of a user's file or of an input, and these stay.
+    pub(crate) fn clear(
+        self,
+        needed: &[impl AsRef<str>],
+        outdated: impl Fn(&str) -> bool,
+    ) -> anyhow::Result<()> {
         let entries = match fs::read_dir(self.0) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
             other => other.and_then(Iterator::collect::<io::Result<Vec<_>>>),
         };
         let because = || format!("cannot clear {}", self.0.display());
+        let mut paths = Vec::new();
         for entry in entries.with_context(because)? {
-            if let Some(name) = entry.file_name().to_str().filter(|it| outdated(it)) {
-                remove(&entry.path(), Kind::in_folder(name))?;
+            let path = entry.path();
+            let name = origin::name_of(&path);
+            let is_needed = needed.iter().any(|it| it.as_ref() == name);
+            if is_needed || outdated(&name) && is_unused_output(&path) {
+                paths.push(path);
             }
         }
-        origin::forget_removed(self.0).with_context(because)
+        paths.sort();
+        vacate(&paths, in_folder)
     }
 
     /// Writes files, and creates the folder. One that fails does not keep the others back.
     pub(crate) fn write(
         self,
+        origin: Origin,
         files: impl IntoIterator<Item = (impl AsRef<str>, impl AsRef<[u8]>)>,
     ) -> anyhow::Result<()> {
         self.create()?;
         let written = files.into_iter().map(|(name, bytes)| {
             let name = name.as_ref();
-            write(&self.0.join(name), Kind::in_folder(name), bytes)
+            let kind = Kind::in_folder(name, origin);
+            write(&self.0.join(name), Replaces::InFolder(kind), bytes)
         });
         Vec::from_iter(written).into_iter().collect()
+    }
+
+    /// Writes all of a file that has no secrets, as evidence.
+    pub(crate) fn copy(self, name: &str, from: impl Read + Seek) -> anyhow::Result<PathBuf> {
+        let path = self.0.join(name);
+        copy(&path, in_folder(name), from)?;
+        Ok(path)
+    }
+
+    /// Opens evidence that grows while the command runs. It continues an earlier file of ours, so
+    /// [`Folder::clear`] before for an empty one.
+    pub(crate) fn append(self, name: &str) -> anyhow::Result<File> {
+        self.create()?;
+        let path = self.0.join(name);
+        let kind = Kind::Report(Origin::Evidence);
+        let open = || match origin::identify(&path)? == Identity::Unchanged(kind) && path.is_file()
+        {
+            true => Ok(File::options().read(true).append(true).open(&path)?),
+            false => begin_stream(&path, kind, Replaces::InFolder(kind)),
+        };
+        let file = open().with_context(|| cannot_write(&path))?;
+        protect(&path);
+        Ok(file)
+    }
+
+    /// Creates an empty folder for evidence that other code writes. An earlier one is set aside.
+    pub(crate) fn subfolder(self, name: &str) -> anyhow::Result<PathBuf> {
+        self.create()?;
+        let path = self.0.join(name);
+        let create = || {
+            if path.symlink_metadata().is_ok() {
+                set_aside(std::slice::from_ref(&path))?;
+            }
+            origin::declare_growing(&path, Kind::Report(Origin::Evidence))?;
+            anyhow::Ok(fs::create_dir(&path)?)
+        };
+        create().with_context(|| cannot_write(&path))?;
+        Ok(path)
+    }
+}
+
+/// Returns the rule for evidence in a [`Folder`]. An earlier file fares the same under either
+/// origin of the new one.
+fn in_folder(name: &str) -> Replaces {
+    Replaces::InFolder(Kind::in_folder(name, Origin::Evidence))
+}
+
+/// Returns whether looksalive has written a file, and the running command does not use it. One
+/// that cannot be read counts as the user's.
+fn is_unused_output(path: &Path) -> bool {
+    let is_ours = |file: &Path| origin::identify(file).is_ok_and(|it| it != Identity::Foreign);
+    fs::canonicalize(path).is_ok_and(|file| !is_input(&file) && is_ours(&file))
+}
+
+fn is_input(resolved: &Path) -> bool {
+    let inputs = INPUTS.lock().unwrap_or_else(PoisonError::into_inner);
+    inputs.iter().any(|it| it == resolved)
+}
+
+/// Deletes or sets aside files of one folder. A link to a deleted file stays, and its target is
+/// emptied.
+fn vacate(paths: &[PathBuf], rule: impl Fn(&str) -> Replaces) -> anyhow::Result<()> {
+    let mut kept = Vec::new();
+    for path in paths {
+        let mut decide = || {
+            if path.is_dir() {
+                kept.push(path.clone());
+                return Ok(());
+            }
+            let Place::File(file) = Place::of(path)? else {
+                return Ok(());
+            };
+            let replaces = rule(&origin::name_of(path));
+            match fate(&file, replaces, None)? {
+                Fate::SetAside => kept.push(to_move(path, &file, replaces).to_owned()),
+                Fate::Deleted if !file.exists() => {}
+                Fate::Deleted if path.is_symlink() => drop(File::create(file)?),
+                Fate::Deleted => fs::remove_file(path)?,
+            }
+            anyhow::Ok(())
+        };
+        decide().with_context(|| cannot_write(path))?;
+    }
+    set_aside(&kept)?;
+    let Some(folder) = paths.first().map(|it| origin::folder_of(it)) else {
+        return Ok(());
+    };
+    origin::forget_removed(folder).with_context(|| cannot_write(&folder.join(LIST)))
+}
+
+/// Returns what is set aside for an output. In a folder, a link may lead to any file of the user's,
+/// which is not ours to move.
+fn to_move<'p>(named: &'p Path, resolved: &'p Path, replaces: Replaces) -> &'p Path {
+    match named.is_symlink() && !matches!(replaces, Replaces::InFolder(_)) {
+        true => resolved,
+        false => named,
     }
 }
 
@@ -215,18 +328,36 @@ fn open_stream(path: &Path) -> anyhow::Result<File> {
     Ok(file)
 }
 
-fn put(path: &Path, replaces: Replaces, mut from: impl Read + Seek) -> anyhow::Result<()> {
+fn begin_stream(path: &Path, kind: Kind, replaces: Replaces) -> anyhow::Result<File> {
+    if matches!(Place::of(path)?, Place::Stream) {
+        return open_stream(path);
+    }
+    vacate(&[path.to_owned()], |_| replaces)?;
+    let mut options = File::options();
+    let file = options.create(true).read(true).append(true).open(path)?;
+    origin::declare_growing(&fs::canonicalize(path)?, kind)?;
+    Ok(file)
+}
+
+fn put(named: &Path, replaces: Replaces, mut from: impl Read + Seek) -> anyhow::Result<()> {
     let checksum = Checksum::of(&mut from, u64::MAX)?;
     from.rewind()?;
-    let path = match Place::of(path)? {
-        Place::Stream => return Ok(io::copy(&mut from, &mut open_stream(path)?).map(drop)?),
+    let resolved = match Place::of(named)? {
+        Place::Stream => return Ok(io::copy(&mut from, &mut open_stream(named)?).map(drop)?),
         Place::File(path) => path,
     };
-    permit(&path, replaces, Some(checksum))?;
-    let mut file = temporary(&path, replaces)?;
+    let fate = fate(&resolved, replaces, Some(checksum))?;
+    let path = match fate {
+        Fate::Deleted => &resolved,
+        Fate::SetAside => to_move(named, &resolved, replaces),
+    };
+    let mut file = temporary(path, replaces)?;
     io::copy(&mut from, file.as_file_mut())?;
-    if let Replaces::Earlier(kind) = replaces {
-        origin::declare(file.as_file_mut(), &path, kind, checksum)?;
+    if fate == Fate::SetAside {
+        set_aside(&[path.to_owned()])?;
+    }
+    if let Some(kind) = replaces.kind() {
+        origin::declare(file.as_file_mut(), path, kind, checksum)?;
     }
     file.as_file().sync_all()?;
     match replaces {
@@ -240,43 +371,69 @@ fn put(path: &Path, replaces: Replaces, mut from: impl Read + Seek) -> anyhow::R
 /// Also tries whether the disk has room for a file as large as the earlier one, because a command
 /// may remove that before it has the new one.
 fn probe(path: &Path, replaces: Replaces) -> anyhow::Result<()> {
-    let Place::File(path) = Place::of(path)? else {
+    let Place::File(resolved) = Place::of(path)? else {
         return Ok(());
     };
-    permit(&path, replaces, None)?;
-    let size = fs::metadata(&path).map_or(0, |it| it.len());
+    let path = match fate(&resolved, replaces, None)? {
+        Fate::Deleted => &resolved,
+        Fate::SetAside => to_move(path, &resolved, replaces),
+    };
+    let size = fs::metadata(path).map_or(0, |it| it.len());
     let mut zeros = io::repeat(0).take(size.clamp(1, PROBE_BYTES_MAX));
-    io::copy(&mut zeros, temporary(&path, replaces)?.as_file_mut())?;
+    io::copy(&mut zeros, temporary(path, replaces)?.as_file_mut())?;
     Ok(())
 }
 
-/// Decides whether a file may be replaced. Nothing is lost if it has the `new` contents already.
-fn permit(path: &Path, replaces: Replaces, new: Option<Checksum>) -> anyhow::Result<()> {
+/// Decides what becomes of the file at a path without links, or refuses to touch it.
+fn fate(path: &Path, replaces: Replaces, new: Option<Checksum>) -> anyhow::Result<Fate> {
     if !path.exists() {
-        return Ok(());
+        return Ok(Fate::Deleted);
     }
-    let inputs = INPUTS.lock().unwrap_or_else(PoisonError::into_inner);
-    ensure!(!inputs.iter().any(|it| it == path), Refusal::Input);
-    drop(inputs);
-    match replaces {
-        Replaces::Nothing => anyhow::bail!(Refusal::Exists),
-        Replaces::Earlier(kind) => {
-            ensure!(origin::is_ours(path, kind, new)?, Refusal::Foreign(kind));
+    ensure!(!is_input(path), Refusal::Input);
+    ensure!(replaces != Replaces::Nothing, Refusal::Exists);
+    let fate = match (replaces, origin::identify(path)?) {
+        (Replaces::Anything, Identity::Unchanged(old) | Identity::Changed(old))
+            if old.is_evidence() =>
+        {
+            Fate::SetAside
         }
-        Replaces::Anything => {}
+        (Replaces::Anything, _) => Fate::Deleted,
+        _ if loses_nothing(path, new)? => Fate::Deleted,
+        (Replaces::Earlier(kind) | Replaces::InFolder(kind), Identity::Unchanged(old))
+            if old.is_like(kind) =>
+        {
+            match old.is_evidence() {
+                true => Fate::SetAside,
+                false => Fate::Deleted,
+            }
+        }
+        (Replaces::Earlier(kind), _) => anyhow::bail!(Refusal::Foreign(kind)),
+        _ => Fate::SetAside,
+    };
+    if fate == Fate::Deleted {
+        // A rename would ignore that the user has made the file read-only.
+        File::options().append(true).open(path)?;
     }
-    // A rename would ignore that the user has made the file read-only.
-    File::options().append(true).open(path)?;
-    Ok(())
+    Ok(fate)
+}
+
+/// Returns whether a file is empty, or has the `new` contents already.
+fn loses_nothing(path: &Path, new: Option<Checksum>) -> io::Result<bool> {
+    let length = fs::metadata(path)?.len();
+    match new.filter(|it| it.length == length) {
+        Some(new) => Ok(Checksum::of(&mut File::open(path)?, length)? == new),
+        None => Ok(length == 0),
+    }
 }
 
 /// Creates the file that will take the place of `path`, with the permissions that this has.
 fn temporary(path: &Path, replaces: Replaces) -> io::Result<NamedTempFile> {
-    let (mut builder, folder) = (tempfile::Builder::new(), origin::folder_of(path));
+    let folder = origin::folder_of(path);
+    let mut builder = tempfile::Builder::new();
     builder.prefix(".looksalive-");
     // Without a folder, the error would name the temporary file.
     fs::metadata(folder)?;
-    if matches!(replaces, Replaces::Earlier(kind) if kind.is_private()) {
+    if replaces.kind().is_some_and(Kind::is_private) {
         return builder.tempfile_in(folder);
     }
     let file = builder.make_in(folder, |it| File::create_new(it))?;

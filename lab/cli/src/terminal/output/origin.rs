@@ -1,116 +1,176 @@
-//! Tells the unchanged outputs of looksalive from all other files. Start reading at [`is_ours`].
+//! Tells what looksalive has written, and whether it can be made again. Start reading at
+//! [`identify`].
 //!
-//! An output that can have comments ends in one with its checksum, the *seal*. The checksums of
-//! the others are in a list in their folder. A file that has neither must match one of [`MARKS`].
+//! An output that can have comments ends in one with its kind and checksum, the *seal*. Those of
+//! the others are in a list in their folder. A file that has neither is the user's.
 
 use std::fmt::{self, Display, Formatter};
 use std::fs::{self, File};
 use std::io::{self, Read, Seek, SeekFrom, Write};
+use std::mem::discriminant;
 use std::path::Path;
 
 /// The list of a folder's outputs. A line has a checksum, a kind and a name, with tabs between.
 pub(crate) const LIST: &str = ".looksalive-outputs";
-/// How much of either end of a file is searched for marks.
+/// Stands in the list for the checksum of a folder, or of a file that grows until its command ends.
+const GROWING: &str = "-";
+/// How much of the end of a file is searched for a seal.
 const END_BYTES: u64 = 16 << 10;
 const SEAL: &str = "written by looksalive: ";
 
-/// The purpose of an output. It replaces only one of its own kind: a page that replaced a log of
-/// ours would destroy the evidence of a run.
+/// Whether an output can be made again.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[cfg_attr(not(live), expect(dead_code, reason = "some are for real labs"))]
-pub(crate) enum Kind {
-    Page,
-    Picture,
+pub(crate) enum Origin {
+    /// The result of running a lab, which the next run replaces.
     Lab,
-    ClusterLog,
-    Capture,
+    /// It tells of a real cluster or array, or is a saved log. No command deletes it.
+    Evidence,
+}
+
+/// The purpose of an output. It replaces only one of its own kind, so that a forgotten argument
+/// does not turn a log into a page.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Kind {
+    Page(Origin),
+    ClusterLog(Origin),
+    Capture(Origin),
+    /// Any other file of a report.
+    Report(Origin),
     /// The zip of what was gathered from a real cluster.
     Zip,
+    Picture,
+    Lab,
     Image,
     Manual,
     Keytab,
     KerberosConfiguration,
-    /// Any other file of a report.
-    Report,
 }
 
 impl Kind {
+    const ALL: [Self; 15] = [
+        Self::Page(Origin::Lab),
+        Self::Page(Origin::Evidence),
+        Self::ClusterLog(Origin::Lab),
+        Self::ClusterLog(Origin::Evidence),
+        Self::Capture(Origin::Lab),
+        Self::Capture(Origin::Evidence),
+        Self::Report(Origin::Lab),
+        Self::Report(Origin::Evidence),
+        Self::Zip,
+        Self::Picture,
+        Self::Lab,
+        Self::Image,
+        Self::Manual,
+        Self::Keytab,
+        Self::KerberosConfiguration,
+    ];
+
     /// Returns the kind of a file that looksalive has named.
-    pub(super) fn in_folder(name: &str) -> Self {
+    pub(super) fn in_folder(name: &str, origin: Origin) -> Self {
         let endings = [
-            (".html", Self::Page),
-            ("_cluster.log", Self::ClusterLog),
-            (".pcapng", Self::Capture),
+            (".html", Self::Page(origin)),
+            ("_cluster.log", Self::ClusterLog(origin)),
+            (".pcapng", Self::Capture(origin)),
+            (".zip", Self::Zip),
         ];
-        let found = endings.iter().find(|it| name.ends_with(it.0));
-        found.map_or(Self::Report, |it| it.1)
+        let found = endings.iter().find(|(ending, _)| name.ends_with(ending));
+        found.map_or(Self::Report(origin), |(_, kind)| *kind)
     }
 
-    pub(super) fn label(self) -> &'static str {
+    /// Returns the name that seals and lists store. The plain names stand for evidence, because
+    /// 0.3.0 has given them to outputs of either origin.
+    fn label(self) -> &'static str {
         match self {
-            Self::Page => "page",
+            Self::Page(Origin::Lab) => "lab page",
+            Self::ClusterLog(Origin::Lab) => "lab cluster log",
+            Self::Capture(Origin::Lab) => "lab capture",
+            Self::Report(Origin::Lab) => "lab report",
+            _ => self.noun(),
+        }
+    }
+
+    pub(super) fn noun(self) -> &'static str {
+        match self {
+            Self::Page(_) => "page",
+            Self::ClusterLog(_) => "cluster log",
+            Self::Capture(_) => "capture",
+            Self::Report(_) => "report",
+            Self::Zip => "zip",
             Self::Picture => "picture",
             Self::Lab => "lab file",
-            Self::ClusterLog => "cluster log",
-            Self::Capture => "capture",
-            Self::Zip => "zip",
             Self::Image => "image",
             Self::Manual => "manual page",
             Self::Keytab => "keytab",
             Self::KerberosConfiguration => "krb5.conf",
-            Self::Report => "report",
         }
     }
 
-    /// Returns what begins and ends a comment, if the file can have one.
-    fn comment(self) -> Option<(&'static str, &'static str)> {
+    pub(super) fn is_evidence(self) -> bool {
         match self {
-            Self::Page | Self::Picture => Some(("<!-- ", " -->")),
-            Self::Lab | Self::KerberosConfiguration => Some(("# ", "")),
-            Self::Manual => Some((".\\\" ", "")),
-            _ => None,
+            Self::Page(origin)
+            | Self::ClusterLog(origin)
+            | Self::Capture(origin)
+            | Self::Report(origin) => origin == Origin::Evidence,
+            Self::Zip => true,
+            Self::Picture
+            | Self::Lab
+            | Self::Image
+            | Self::Manual
+            | Self::Keytab
+            | Self::KerberosConfiguration => false,
         }
+    }
+
+    /// Returns whether two kinds differ at most in their origin.
+    pub(super) fn is_like(self, other: Self) -> bool {
+        discriminant(&self) == discriminant(&other)
     }
 
     /// Returns whether only its owner may read the file.
     pub(super) fn is_private(self) -> bool {
         matches!(self, Self::Zip | Self::Keytab)
     }
+
+    /// Returns the text of a seal before and after its checksum, if the file can have comments.
+    fn seal(self) -> Option<Seal> {
+        let (open, close) = match self {
+            Self::Page(_) | Self::Picture => ("<!-- ", " -->"),
+            Self::Lab | Self::KerberosConfiguration => ("# ", ""),
+            Self::Manual => (".\\\" ", ""),
+            _ => return None,
+        };
+        let start = format!("{open}{SEAL}{} ", self.label());
+        Some(Seal { start, close })
+    }
 }
 
-/// The outputs that may lack a checksum: they grow until their command is killed, are of 0.2.0 or
-/// before, or were copied without the hidden list. Each has a text at its start, one within
-/// [`END_BYTES`] of that, and one at its end.
-#[rustfmt::skip]
-const MARKS: &[(Kind, [&str; 3])] = &[
-    (Kind::Page, ["<!doctype html>\n<html lang=en>", ", by looksalive ", "</html>\n"]),
-    (Kind::Page, ["<!doctype html>\n<html lang=\"en\">", "<title>looksalive", "</html>\n"]),
-    (Kind::Picture, ["<svg xmlns=", "\"system-ui, 'Segoe UI', Arial, sans-serif\"><title>", ""]),
-    (Kind::Manual, [".ie ", "\n.TH looksalive", "\n"]),
-    (Kind::ClusterLog, ["\u{feff}[=== Cluster ===]", "[CORE] cluster service starts, inc", ""]),
-    (Kind::Capture, ["\n\r\r\n", " frames from the middle of the run were dropped", ""]),
-    (Kind::Zip, ["PK", "looksalive.json", ""]),
-    (Kind::Report, ["<?xml ", "<testsuites name=\"looksalive\"", ""]),
-    (Kind::Report, ["{\n  \"version\": 1,\n  \"lab\": ", "\"verdict\": ", "}\n"]),
-    (Kind::Report, ["{\n  \"version\": 1,\n  \"cluster\": ", "\"fail-on\": ", "}\n"]),
-    (Kind::Report, ["{\n  \"version\": 1,\n  \"profile\": \"windows\"", "", "}\n"]),
-    (Kind::Report, ["{\n  \"version\": 1,\n  \"subject", "\"verdict\": ", "}\n"]),
-    (Kind::Report, ["{\n  \"version\": 1,\n  \"role\": ", "\"unflushed\": ", "}"]),
-    (Kind::Report, ["{\n  \"", "\"circumstances\": {", "}\n"]),
-    (Kind::Report, ["{\n  \"down\": [", "", "}\n"]),
-    (Kind::Report, ["{\n  \"exit-code\": ", "\"roles\": [", "}\n"]),
-    (Kind::Report, ["{\"at\":", "cluster service ", "}\n"]),
-    (Kind::Report, ["{\"at_ms\":", "\"kind\":", ""]),
-    (Kind::Report, ["00000404.0000", "[CORE] cluster service starts, inc", "\n"]),
-    (Kind::Report, ["report.json\0", "\"verdict\": ", ""]),
-    (Kind::Report, ["   0.", " == identifying\n", ""]),
-    (Kind::Report, ["  ", ": INQUIRY [12", ""]),
-    (Kind::Report, ["", " Validate SCSI device ", "\n"]),
-];
+struct Seal {
+    start: String,
+    close: &'static str,
+}
+
+impl Seal {
+    fn with(&self, checksum: Checksum) -> String {
+        format!("{}{checksum}{}\n", self.start, self.close)
+    }
+}
+
+/// What a file is to looksalive.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Identity {
+    /// An output as it was written.
+    Unchanged(Kind),
+    /// An output that somebody has edited or replaced.
+    Changed(Kind),
+    Foreign,
+}
 
 /// The length and CRC-32C of a file's contents.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Checksum(u64, u32);
+pub(super) struct Checksum {
+    pub(super) length: u64,
+    crc: u32,
+}
 
 impl Checksum {
     /// Reads a file from its start, up to a length.
@@ -118,45 +178,81 @@ impl Checksum {
         file.rewind()?;
         let mut reader = crc32c::Crc32cReader::new(file.take(length));
         let length = io::copy(&mut reader, &mut io::sink())?;
-        Ok(Self(length, reader.crc32c()))
+        let crc = reader.crc32c();
+        Ok(Self { length, crc })
     }
 }
 
 impl Display for Checksum {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        write!(f, "{}-{:08x}", self.0, self.1)
+        write!(f, "{}-{:08x}", self.length, self.crc)
     }
 }
 
-/// Returns whether a file is empty, has the `new` contents, or is an unchanged output of a kind.
-pub(super) fn is_ours(path: &Path, kind: Kind, new: Option<Checksum>) -> io::Result<bool> {
+/// A line of the [`LIST`].
+struct Entry<'a> {
+    checksum: &'a str,
+    kind: Kind,
+    name: &'a str,
+}
+
+impl<'a> Entry<'a> {
+    fn parse(line: &'a str) -> Option<Self> {
+        let (checksum, rest) = line.split_once('\t')?;
+        let (label, name) = rest.split_once('\t')?;
+        let kind = Kind::ALL.into_iter().find(|it| it.label() == label)?;
+        Some(Self {
+            checksum,
+            kind,
+            name,
+        })
+    }
+}
+
+/// Returns what a file or folder is.
+pub(super) fn identify(path: &Path) -> io::Result<Identity> {
+    let list = read_list(folder_of(path))?;
+    let name = name_of(path);
+    let newest_first = list.lines().rev().filter_map(Entry::parse);
+    let entries = Vec::from_iter(newest_first.filter(|it| it.name == name));
+    let newest = entries.first();
+    if let Some(entry) = newest.filter(|it| it.checksum == GROWING) {
+        return Ok(Identity::Unchanged(entry.kind));
+    }
+    if !path.is_file() {
+        return Ok(Identity::Foreign);
+    }
     let mut file = File::open(path)?;
+    if newest.is_some() {
+        let checksum = Checksum::of(&mut file, u64::MAX)?.to_string();
+        if let Some(entry) = entries.iter().find(|it| it.checksum == checksum) {
+            return Ok(Identity::Unchanged(entry.kind));
+        }
+    }
+    let listed = newest.map_or(Identity::Foreign, |it| Identity::Changed(it.kind));
+    Ok(by_seal(&mut file)?.unwrap_or(listed))
+}
+
+fn by_seal(file: &mut File) -> io::Result<Option<Identity>> {
     let length = file.metadata()?.len();
-    let is_as_long = new.is_some_and(|it| it.0 == length);
-    if length == 0 || is_as_long && Some(Checksum::of(&mut file, length)?) == new {
-        return Ok(true);
-    }
-    let (head, tail) = (
-        part(&mut file, 0)?,
-        part(&mut file, length.saturating_sub(END_BYTES))?,
-    );
+    let mut tail = Vec::new();
+    file.seek(SeekFrom::Start(length.saturating_sub(END_BYTES)))?;
+    file.take(END_BYTES).read_to_end(&mut tail)?;
     let tail = String::from_utf8_lossy(&tail);
-    if let Some((open, _)) = kind.comment()
-        && let Some(at) = tail.rfind(&format!("{open}{SEAL}"))
-    {
-        let sealed = Checksum::of(&mut file, length.saturating_sub((tail.len() - at) as u64))?;
-        return Ok(seal(kind, sealed).is_some_and(|it| it == tail[at..]));
-    }
-    let (list, name) = (read_list(folder_of(path))?, name_of(path));
-    let listed = Vec::from_iter(list.lines().filter(|it| listed_name(it) == Some(&name)));
-    if !listed.is_empty() {
-        let line = line(path, kind, Checksum::of(&mut file, length)?);
-        return Ok(listed.contains(&line.as_str()));
-    }
-    let head = encoding::CodePage::default().decode(&head);
-    let mut marks = MARKS.iter().filter(|it| it.0 == kind).map(|it| it.1);
-    Ok(marks.any(|[start, within, end]| {
-        head.starts_with(start) && head.contains(within) && tail.ends_with(end)
+    let find = |kind: Kind| {
+        let seal = kind.seal()?;
+        Some((tail.rfind(&seal.start)?, kind, seal))
+    };
+    // A page may quote a sealed lab file, so only the last seal counts.
+    let seals = Kind::ALL.into_iter().filter_map(find);
+    let Some((at, kind, seal)) = seals.max_by_key(|(at, ..)| *at) else {
+        return Ok(None);
+    };
+    let found = &tail[at..];
+    let sealed = Checksum::of(file, length.saturating_sub(found.len() as u64))?;
+    Ok(Some(match seal.with(sealed) == found {
+        true => Identity::Unchanged(kind),
+        false => Identity::Changed(kind),
     }))
 }
 
@@ -168,9 +264,20 @@ pub(super) fn declare(
     kind: Kind,
     checksum: Checksum,
 ) -> io::Result<()> {
-    if let Some(seal) = seal(kind, checksum) {
-        return file.write_all(seal.as_bytes());
+    match kind.seal() {
+        Some(seal) => file.write_all(seal.with(checksum).as_bytes()),
+        None => add_to_list(path, kind, &checksum.to_string()),
     }
+}
+
+/// Makes an output without a checksum recognisable. An edit of it would go unnoticed, so its kind
+/// must be evidence.
+pub(super) fn declare_growing(path: &Path, kind: Kind) -> io::Result<()> {
+    assert!(kind.is_evidence(), "{kind:?} could be deleted once edited");
+    add_to_list(path, kind, GROWING)
+}
+
+fn add_to_list(path: &Path, kind: Kind, checksum: &str) -> io::Result<()> {
     // Appending lets several processes share a folder.
     let mut options = File::options();
     let mut list = options
@@ -178,17 +285,34 @@ pub(super) fn declare(
         .append(true)
         .open(folder_of(path).join(LIST))?;
     // A line that a full disk has cut does not spoil the next.
-    list.write_all(format!("\n{}", line(path, kind, checksum)).as_bytes())
+    let line = format!("\n{checksum}\t{}\t{}", kind.label(), name_of(path));
+    list.write_all(line.as_bytes())
 }
 
-/// Removes a folder's list if none of its files is left.
+/// Takes the files that are gone out of a folder's list, so that later files of their names are not
+/// taken for ours. A line that another process adds meanwhile may be lost, and its file is then
+/// kept like a user's.
 pub(super) fn forget_removed(folder: &Path) -> io::Result<()> {
     let list = read_list(folder)?;
-    let mut names = list.lines().filter_map(listed_name);
-    match list.is_empty() || names.any(|it| folder.join(it).exists()) {
-        true => Ok(()),
-        false => fs::remove_file(folder.join(LIST)),
+    let is_gone = |line: &&str| Entry::parse(line).is_some_and(|it| !folder.join(it.name).exists());
+    let lines = list.lines().filter(|it| !it.is_empty());
+    let (gone, present): (Vec<_>, Vec<_>) = lines.partition(is_gone);
+    if gone.is_empty() {
+        return Ok(());
     }
+    if present.is_empty() {
+        return match fs::remove_file(folder.join(LIST)) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+            removed => removed,
+        };
+    }
+    let mut builder = tempfile::Builder::new();
+    let mut file = builder
+        .prefix(".looksalive-")
+        .make_in(folder, |it| File::create_new(it))?;
+    file.write_all(present.join("\n").as_bytes())?;
+    file.persist(folder.join(LIST))?;
+    Ok(())
 }
 
 pub(super) fn folder_of(path: &Path) -> &Path {
@@ -196,16 +320,9 @@ pub(super) fn folder_of(path: &Path) -> &Path {
     folder.unwrap_or(Path::new("."))
 }
 
-fn seal(kind: Kind, checksum: Checksum) -> Option<String> {
-    let (open, close) = kind.comment()?;
-    Some(format!("{open}{SEAL}{} {checksum}{close}\n", kind.label()))
-}
-
-fn part(file: &mut File, from: u64) -> io::Result<Vec<u8>> {
-    let mut bytes = Vec::new();
-    file.seek(SeekFrom::Start(from))?;
-    file.take(END_BYTES).read_to_end(&mut bytes)?;
-    Ok(bytes)
+pub(super) fn name_of(path: &Path) -> String {
+    let name = path.file_name().unwrap_or_default();
+    name.to_string_lossy().into_owned()
 }
 
 fn read_list(folder: &Path) -> io::Result<String> {
@@ -213,17 +330,4 @@ fn read_list(folder: &Path) -> io::Result<String> {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(String::new()),
         read => Ok(String::from_utf8_lossy(&read?).into_owned()),
     }
-}
-
-fn name_of(path: &Path) -> String {
-    let name = path.file_name().unwrap_or_default();
-    name.to_string_lossy().into_owned()
-}
-
-fn line(path: &Path, kind: Kind, checksum: Checksum) -> String {
-    format!("{checksum}\t{}\t{}", kind.label(), name_of(path))
-}
-
-fn listed_name(line: &str) -> Option<&str> {
-    line.splitn(3, '\t').nth(2)
 }

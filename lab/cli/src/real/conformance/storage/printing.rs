@@ -19,7 +19,7 @@ use crate::terminal::exit::Exit;
 use crate::terminal::format::{Format, VerdictFormat};
 use crate::terminal::github::{self, Finding, Level};
 use crate::terminal::output;
-use crate::terminal::output::files::{self, Folder, Kind};
+use crate::terminal::output::files::{Folder, Origin};
 
 /// The output of one run.
 pub(super) struct Printer {
@@ -116,7 +116,10 @@ impl Printer {
             return Ok(());
         };
         let page = page.to_string();
-        Folder(folder).write([(JSON, &json), (PAGE, &page), (TEXT, &self.text)])?;
+        Folder(folder).write(
+            Origin::Evidence,
+            [(JSON, &json), (PAGE, &page), (TEXT, &self.text)],
+        )?;
         let written = self.transcript.finish();
         written.with_context(|| format!("cannot write the report to {}", folder.display()))
     }
@@ -127,12 +130,13 @@ const PAGE: &str = "report.html";
 const TEXT: &str = "report.txt";
 const LOG: &str = "commands.log";
 
-/// Creates the command log. Also removes the results of an earlier run, so that they are not
+/// Creates the command log. Also sets aside the results of an earlier run, so that they are not
 /// mistaken for this run's if this run is killed.
 fn create_log(folder: &Path) -> anyhow::Result<File> {
-    Folder(folder).check(&[JSON, PAGE, TEXT, LOG])?;
-    Folder(folder).clear(|name| [JSON, PAGE, TEXT].contains(&name))?;
-    files::stream(&folder.join(LOG), Kind::Report, false)
+    let names = [JSON, PAGE, TEXT, LOG];
+    Folder(folder).check(&names)?;
+    crate::run::folder::clear(folder, &names)?;
+    Folder(folder).append(LOG)
 }
 
 fn of_failure(test: &TestResult, LunFailure { lun, failure }: &LunFailure) -> Finding {
