@@ -1,4 +1,5 @@
-//! An output replaces an earlier one of its kind, and nothing else.
+//! An output replaces an earlier one of a lab, and nothing else. The suite `evidence` has the
+//! commands that need a real cluster, an array or a running lab.
 
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -19,25 +20,30 @@ scenario:
   - expect: { role: app, is: online }
 ";
 
-/// Command lines, and a file that each writes.
-const OUTPUTS: [(&str, &str); 13] = [
+/// Command lines, and the file that each is told to write.
+const NAMED: [(&str, &str); 6] = [
     ("run one --html x", "x"),
     ("run one --svg x", "x"),
+    ("audit one --html x", "x"),
+    ("why logs --html x", "x"),
+    ("replay --seed 1 --for 1m --save x", "x"),
+    ("manual out", "out/looksalive.1"),
+];
+
+/// Command lines, and a file of the report that each writes.
+const IN_FOLDER: [(&str, &str); 7] = [
     ("run one --report out", "out/report.json"),
     ("run one --report out", "out/junit.xml"),
     ("run one --report out --windows-logs", "out/n1_cluster.log"),
-    ("audit one --html x", "x"),
     ("audit one --report out", "out/audit.json"),
     ("audit one --report out", "out/finding-1.lab.yaml"),
-    ("why logs --html x", "x"),
     ("why logs --report out", "out/why.json"),
-    ("replay --seed 1 --for 1m --save x", "x"),
-    ("manual out", "out/looksalive.1"),
-    (
-        "conformance run QRM-3 --release 2022 --report out",
-        "out/report.html",
-    ),
+    (SUITE, "out/report.html"),
 ];
+
+const SUITE: &str = "conformance run QRM-3 --release 2022 --report out";
+const LISTING: &str = include_str!("../../../../../fixtures/samples/listing.txt");
+const OF_PYTEST: &str = "<?xml version=\"1.0\"?><testsuites name=\"pytest\"/>\n";
 
 /// A working folder with the lab `one`, and the logs of a run of it in `logs`.
 struct Desk(TempDir);
@@ -80,19 +86,41 @@ impl Desk {
         assert!(self.ends_in(64, line).contains(file), "{line}");
         assert!(self.read(file) == before, "{line} has changed {file}");
     }
+
+    /// Returns the contents that a file has had, in no order.
+    fn earlier(&self, file: &str) -> Vec<Vec<u8>> {
+        let file = self.path(file);
+        let times = fs::read_dir(file.with_file_name("earlier"));
+        let times = times.into_iter().flatten().map(|it| it.unwrap().path());
+        let copies = times.map(|it| it.join(file.file_name().unwrap()));
+        copies.filter_map(|it| fs::read(it).ok()).collect()
+    }
+
+    fn is_set_aside(&self, code: i32, line: &str, file: &str) {
+        let before = self.read(file);
+        assert!(self.ends_in(code, line).contains("earlier/"), "{line}");
+        assert!(self.earlier(file).contains(&before), "{line}: {file}");
+    }
+
+    fn flip_a_bit(&self, file: &str) {
+        let mut edited = self.read(file);
+        let middle = edited.len() / 2;
+        edited[middle] ^= 1;
+        self.write(file, edited);
+    }
 }
 
 #[test]
-fn an_output_replaces_itself_until_the_user_has_changed_it() {
-    for (line, file) in OUTPUTS {
+fn a_named_output_replaces_itself_until_the_user_has_changed_it() {
+    for (line, file) in NAMED {
         let desk = Desk::new();
+        desk.write(file, OF_PYTEST);
+        desk.is_refused(line, file);
+        fs::remove_file(desk.path(file)).unwrap();
         let code = desk.run(line).status.code().unwrap();
         assert!(code <= 1, "{line}: {code}");
         desk.ends_in(code, line);
-        let mut edited = desk.read(file);
-        let middle = edited.len() / 2;
-        edited[middle] ^= 1;
-        desk.write(file, edited);
+        desk.flip_a_bit(file);
         desk.is_refused(line, file);
         desk.write(file, "my notes\n");
         desk.is_refused(line, file);
@@ -100,15 +128,63 @@ fn an_output_replaces_itself_until_the_user_has_changed_it() {
 }
 
 #[test]
-fn a_file_of_the_user_stays_in_a_folder_that_has_had_no_output() {
-    for (line, file) in OUTPUTS {
+fn a_report_sets_aside_edited_files_and_those_of_the_user() {
+    for (line, file) in IN_FOLDER {
         let desk = Desk::new();
-        desk.write(
-            file,
-            "<?xml version=\"1.0\"?><testsuites name=\"pytest\"/>\n",
-        );
-        desk.is_refused(line, file);
+        desk.write(file, OF_PYTEST);
+        let code = desk.run(line).status.code().unwrap();
+        assert!(code <= 1, "{line}: {code}");
+        assert_eq!(desk.earlier(file), [OF_PYTEST.as_bytes()], "{line}");
+        desk.flip_a_bit(file);
+        desk.is_set_aside(code, line, file);
+        desk.write(file, "my notes\n");
+        desk.is_set_aside(code, line, file);
+        assert_eq!(desk.earlier(file).len(), 3, "{line}");
     }
+}
+
+#[test]
+fn the_unedited_reports_of_labs_are_deleted() {
+    let desk = Desk::new();
+    for line in [
+        "run one --report out --windows-logs --html out/run.html",
+        "audit one --report out --html out/audit.html",
+        SUITE,
+        "conformance run QRM-4 --release 2022 --report out",
+        "swarm --seeds 1 --for 1m --report out",
+    ] {
+        for _ in 0..2 {
+            assert!(desk.run(line).status.code() <= Some(1), "{line}");
+        }
+    }
+    assert!(!desk.path("out/earlier").exists());
+}
+
+#[test]
+fn the_report_on_a_real_cluster_is_kept_by_whatever_takes_its_place() {
+    let desk = Desk::new();
+    desk.write("listing", LISTING);
+    let real = "audit listing --report out --html page";
+    let code = desk.run(real).status.code().unwrap();
+    desk.is_set_aside(code, real, "out/audit.json");
+    desk.is_set_aside(1, "audit one --report out", "out/audit.json");
+    desk.is_set_aside(0, "run one --html page", "page");
+    desk.ends_in(0, "why logs --html why.html");
+    desk.is_set_aside(0, "import listing --force -o why.html", "why.html");
+}
+
+#[test]
+fn why_reads_no_log_of_an_earlier_report() {
+    let desk = Desk::new();
+    desk.flip_a_bit("logs/n1_cluster.log");
+    desk.ends_in(0, "run one --report logs --windows-logs");
+    let printed = desk.run("why logs --format json").stdout;
+    let report: serde_json::Value = serde_json::from_slice(&printed).unwrap();
+    let files = report["files"].as_array().unwrap().iter();
+    let read = Vec::from_iter(files.map(|it| it["name"].as_str().unwrap()));
+    assert!(read.contains(&"logs/n1_cluster.log"), "{read:?}");
+    assert!(text(&printed).contains("it is of an earlier report"));
+    assert!(!read.iter().any(|it| it.contains("earlier")), "{read:?}");
 }
 
 #[test]
@@ -123,10 +199,7 @@ fn no_output_replaces_an_input() {
     desk.ends_in(1, "audit one --report out");
     let finding = "out/finding-1.lab.yaml";
     desk.is_refused(&format!("audit {finding} --report out"), finding);
-    desk.write(
-        "listing",
-        include_str!("../../../../../fixtures/samples/listing.txt"),
-    );
+    desk.write("listing", LISTING);
     desk.is_refused("import listing --force -o listing", "listing");
 }
 
@@ -162,32 +235,37 @@ fn a_later_run_leaves_no_earlier_verdict_and_every_other_file() {
 }
 
 #[test]
-fn a_report_without_checksums_is_still_replaced() {
+fn a_report_of_unknown_origin_is_kept() {
     let desk = Desk::new();
-    let lines = [
-        "run one --report out --windows-logs --html run.html --svg run.svg --seed SEED",
-        "why logs --report out --html why.html --utc-offset SEED",
-    ];
-    for seed in ["1", "2"] {
-        for line in lines {
-            desk.ends_in(0, &line.replace("SEED", seed));
-        }
-        fs::remove_file(desk.path("out/.looksalive-outputs")).unwrap();
-        for name in ["run.html", "run.svg", "why.html"] {
-            let sealed = text(&desk.read(name));
-            desk.write(name, sealed.rsplit_once("<!-- written by").unwrap().0);
-        }
-    }
+    let line = "run one --report out";
+    desk.ends_in(0, line);
+    // 0.3.0 has listed the records of real clusters in the same way.
+    let list = text(&desk.read("out/.looksalive-outputs"));
+    desk.write("out/.looksalive-outputs", list.replace("lab ", ""));
+    desk.is_set_aside(0, line, "out/report.json");
+    fs::remove_file(desk.path("out/.looksalive-outputs")).unwrap();
+    desk.is_set_aside(0, line, "out/report.json");
+    assert_eq!(desk.earlier("out/junit.xml").len(), 2);
+}
+
+#[test]
+fn a_link_in_a_report_is_moved_and_not_the_file_of_the_user() {
+    let desk = Desk::new();
+    desk.write("mine.xml", OF_PYTEST);
+    fs::create_dir(desk.path("out")).unwrap();
+    symlink(desk.path("mine.xml"), desk.path("out/junit.xml")).unwrap();
+    desk.is_set_aside(0, "run one --report out", "out/junit.xml");
+    assert_eq!(desk.read("mine.xml"), OF_PYTEST.as_bytes());
 }
 
 #[test]
 fn a_write_that_finds_no_room_leaves_the_earlier_file() {
-    let desk = Desk::new();
     for line in [
         "run one --html x",
         "why logs --html x",
         "audit one --html x",
     ] {
+        let desk = Desk::new();
         desk.run(line);
         let (before, program) = (desk.read("x"), env!("CARGO_BIN_EXE_looksalive"));
         let script = format!("trap '' XFSZ; ulimit -f 1; exec \"$0\" {line}");
