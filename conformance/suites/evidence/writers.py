@@ -42,7 +42,7 @@ def report(parameter: str, line: str, *, is_evidence: bool = False) -> Writer:
 LAB = "{in}/one.lab.yaml"
 REAL = "--subject {in}/cluster.yaml"
 TEST = f"run {{in}}/plan.yaml {REAL} --yes --allow db --stay 1s"
-CASE = "CASEID"
+CASE = "properties/group-failover-threshold"
 DIRECTORY = "directory --port-base {port}"
 TARGET = "target --listen 127.0.0.1:{port} --lun 0=1MiB"
 

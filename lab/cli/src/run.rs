@@ -277,12 +277,12 @@ impl Run {
                 .iter()
                 .filter_map(|(kind, it)| Some((it.as_ref()?, *kind)))
         };
+        let folder = self.report.as_deref();
+        let names = folder::names(lab, self.windows_logs);
+        // This creates the folder, in which the named files may be.
+        folder.map_or(Ok(()), |it| Folder(it).check(&names))?;
         named().try_for_each(|(path, kind)| files::check(path, kind))?;
-        if let Some(folder) = &self.report {
-            let names = folder::names(lab, self.windows_logs);
-            Folder(folder).check(&names)?;
-            folder::clear(folder, &names)?;
-        }
+        folder.map_or(Ok(()), |it| folder::clear(it, &names))?;
         named().try_for_each(|(path, kind)| files::clear(path, kind))
     }
 
