@@ -34,10 +34,12 @@ start_podman() {
     export CONTAINERS_CONF="$folder/containers.conf"
     printf '[containers]\ndefault_ulimits=[]\n[engine]\n%s\n%s\nruntime="runc"\ntmp_dir="%s"\n' \
         'cgroup_manager="cgroupfs"' 'events_logger="file"' "$folder/tmp" >"$CONTAINERS_CONF"
-    # Podman leaves its storage mounted.
-    unshare --mount --propagation slave podman --root "$folder/data" --runroot "$folder/run" \
-        system service --time 0 "$DOCKER_HOST" >"$folder/engine.log" 2>&1 &
+    podman --root "$folder/data" --runroot "$folder/run" system service --time 0 "$DOCKER_HOST" \
+        >"$folder/engine.log" 2>&1 &
     running="$running $!"
+    # Podman leaves its storage mounted.
+    trap '"$program" down engines >/dev/null 2>&1 || true; umount -l "$folder/data/overlay" || true
+    remove_labs' EXIT
     docker() { podman --url "$DOCKER_HOST" "$@"; }
 }
 
@@ -80,10 +82,11 @@ nodes:
     image: looksalive-test-app
     env: { COLOUR: "\${var.colour}" }
     ports: ["$((port + 1)):5432"]
-storage: { san: { kind: iscsi, luns: { data: 2GiB } } }
+storage: { san: { kind: iscsi, luns: { quorum: 512MiB, data: 2GiB } } }
 cluster:
   name: CLU1
   members: ["n[1-2]"]
+  witness: { disk: san/quorum }
   disk-arbitration: { every: 1s }
   roles:
     db:
@@ -152,7 +155,7 @@ import_database >/dev/null
 database 0
 app 0 >/dev/null
 up "the lab is built"
-within 60 query $((port + 1)) 'select 1' || { "$program" logs >&2 && exit 1; }
+within 60 query $((port + 1)) 'select 1' || { "$program" logs app >&2; exit 1; }
 "$program" exec app -- rm /kept/seed
 check "rows are taken" inserts
 
@@ -181,6 +184,6 @@ survives "a restore" '0 0 red'
 check "down" exits 0 'is down' down engines
 check "no container or volume is left" test -z "$(docker ps -aq)$(docker volume ls -q)"
 check "nor an image that holds the lab's data" \
-    test -z "$(images | grep -v -e looksalive-test- -e looksalive-build)"
+    test -z "$(images | grep -Ev 'looksalive(-test-.*|-build)?$')"
 nothing_is_left
 finish "$failed"
