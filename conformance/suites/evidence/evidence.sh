@@ -39,7 +39,7 @@ sed 's/^name: one/name: wired/; s/10\.94\.1/10.94.2/g' one.lab.yaml >wired.lab.y
 "$program" run one.lab.yaml --windows-logs --report logs >/dev/null
 "$program" up wired.lab.yaml --backend local --expose tun --wait >/dev/null
 "$program" target --state array --listen "127.0.0.1:$((port + 2))" --iqn iqn.2000-01.example:array \
-    --lun 0=64MiB >array.log &
+    --lun 0=64MiB >array.log 2>&1 &
 running="$running $!"
 ready $! array.log
 
