@@ -15,11 +15,14 @@ speed=1 size=2
 . "$here/stand-in.sh"
 [ "$(id -u)" = 0 ] || skip "only root can capture the frames of a lab"
 provide libiscsi
-trap '"$program" down wired >/dev/null 2>&1 || true; "$program" down stand-in >/dev/null 2>&1 || true
-cleanup' EXIT
 bring_up "$here/roles/applications.yaml"
 may "$everything, disturb-roles"
 cd "$folder"
+# The stand-in must be the only lab of its state folder.
+of_stand_in=$LOOKSALIVE_STATE
+export LOOKSALIVE_STATE="$folder/own-labs"
+trap '"$program" down --all >/dev/null 2>&1 || true
+LOOKSALIVE_STATE=$of_stand_in "$program" down stand-in >/dev/null 2>&1 || true; cleanup' EXIT
 
 "$program" import --subject cluster.yaml --test-plan --no-clients | sed '/^scenario:/q' >plan.yaml
 echo '  - { do: move, role: db, to: srv2, expect: { role: db, is: online } }' >>plan.yaml

@@ -203,8 +203,9 @@ def files(folder: Path) -> list[Path]:
 def produce(program: str, writer: Writer, folder: Path, values: dict[str, str]) -> Output:
     folder.mkdir(parents=True)
     ended = run(program, writer, folder if writer.is_folder else folder / "file", values)
-    if not any(it.stat().st_size for it in files(folder)):
-        sys.exit(f"`{writer.line}` has written nothing:\n{ended.printed}")
+    has_verdict = ended.code in {0, 1} or bool(writer.serves)
+    if not has_verdict or not any(it.stat().st_size for it in files(folder)):
+        sys.exit(f"`{writer.line}` has not done its work:\n{ended.printed}")
     if not writer.is_evidence:
         for file in files(folder):
             with file.open("ab") as edited:
