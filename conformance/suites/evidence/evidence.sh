@@ -37,7 +37,8 @@ report: { formats: [bundle, tap, html] }
 scenario:
   - expect: { role: app, is: online }
 END
-sed '/^report/d; s/is: online }/is: online, always: true }/' one.lab.yaml >fails.lab.yaml
+sed 's/n1:/"n[1-3]":/; s/^report: .*/invariants: { limits: { failover-p99: 1ms } }/' \
+    one.lab.yaml >fails.lab.yaml
 sed 's/^name: one/name: wired/; s/10\.94\.1/10.94.2/g' one.lab.yaml >wired.lab.yaml
 "$program" run one.lab.yaml --windows-logs --report logs >/dev/null
 "$program" up wired.lab.yaml --backend local --expose tun --wait >/dev/null
