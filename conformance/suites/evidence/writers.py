@@ -86,7 +86,7 @@ WRITERS = [
     Writer("import --output", "import {in}/listing.txt --output {out}"),
     Writer("import --output", "import {in}/listing.txt --force --output {out}"),
     Writer("image <FILE>", "image {out}"),
-    Writer("pwsh --report", "pwsh --lab wired --downtime --report {out} -- -NoProfile -c exit"),
+    Writer("pwsh --report", "pwsh wired --downtime --report {out} -- -NoProfile -c exit"),
     Writer("capture --output", "capture wired -o {out}", is_evidence=True, serves="capturing"),
     Writer(
         "directory --export-keytab",
