@@ -303,9 +303,12 @@ fn diagnostic(one: &lab_file::Diagnostic, checked: &Checked) -> Json {
             "end_column": end.column, "text": it.text,
         })
     };
+    // An editor would write the mask of a secret into the file.
+    let is_shown = |it: &lab_file::TextEdit| output::secrets::hide(&it.text) == it.text;
+    let edits = Some(one.edits.as_slice()).filter(|all| all.iter().all(is_shown));
     json!({
         "severity": severity, "file": file, "line": position.line, "column": position.column,
         "message": one.message, "hint": one.hint, "rule": one.rule.name(),
-        "edits": Vec::from_iter(one.edits.iter().map(edit)),
+        "edits": Vec::from_iter(edits.into_iter().flatten().map(edit)),
     })
 }

@@ -121,6 +121,7 @@ fn guarded(command: impl FnOnce() -> Exit + UnwindSafe) -> Exit {
 }
 
 fn run() -> Exit {
+    output::secrets::start();
     let mut argv = platform::arguments();
     if argv.len() == 1 && std::io::stdout().is_terminal() && platform::is_double_click() {
         argv.push("open".into());
@@ -207,6 +208,7 @@ fn end() {
 fn usage(mut error: clap::Error) -> Exit {
     mistyped::advise(&mut error, &Arguments::command());
     if error.use_stderr() {
+        output::secrets::add_arguments();
         let mut text = error.render().to_string();
         // The message may quote an argument, and an iSCSI address may hold a CHAP secret.
         for argument in std::env::args_os().filter_map(|it| it.into_string().ok()) {

@@ -92,7 +92,8 @@ impl New {
             return Ok(Exit::Usage);
         }
         let path = format!("{name}{ENDING}");
-        files::write(path.as_ref(), Replaces::Nothing, text)?;
+        // The copy is the user's own lab file, and needs its secrets to run.
+        files::copy(path.as_ref(), Replaces::Nothing, io::Cursor::new(text))?;
         for (script, text) in scripts {
             match platform::create_script(script.as_ref(), text) {
                 Ok(()) => output::error(&format!("wrote its script {script}")),

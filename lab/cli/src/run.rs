@@ -188,7 +188,6 @@ impl Run {
     }
 
     fn play(&self, file: &Path, lab: Lab) -> anyhow::Result<Exit> {
-        output::secrets::keep_of(&lab);
         let folder = self.report.as_deref();
         let backend = Backend::of(&lab, self.backend, Backend::Sim);
         if self.ask && !lesson::asks(&lab) {

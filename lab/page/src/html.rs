@@ -133,6 +133,12 @@ pub fn modules() -> impl Iterator<Item = (String, String)> {
     own.chain(libraries)
 }
 
+/// Returns the page's own markup, styles and scripts.
+pub fn sources() -> impl Iterator<Item = &'static str> {
+    let modules = MODULES.iter().map(|(_, source)| *source);
+    [PAGE, STYLE].into_iter().chain(modules)
+}
+
 /// Returns an import map with the modules inlined, because a page that is opened as a file cannot
 /// load other files.
 fn import_map() -> String {

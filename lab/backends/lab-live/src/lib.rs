@@ -50,7 +50,7 @@ pub use admin_server::access::{Uid, client, kept_root, root, roots};
 pub use capacity::Capacity;
 pub use capture::Capture;
 pub use daemon::{NotStarted, Recorder, Startup, serve};
-pub use env_files::secrets_outside;
+pub use env_files::{variables_in_files, variables_of_machines};
 pub use error::LabError;
 pub use folder::LabFolder;
 pub use gate::take_all_down;

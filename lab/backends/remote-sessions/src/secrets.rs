@@ -50,12 +50,13 @@ impl Secrets {
         xml.split_inclusive('>').map(hide).collect()
     }
 
-    /// Replaces the file's secrets, the values of names such as `password`, and long keys.
+    /// Replaces the file's secrets, passwords in their usual forms, and long keys.
     #[must_use]
     pub fn hide(&self, text: &str) -> String {
         let known = self.0.iter();
         let text = known.fold(text.to_owned(), |text, (it, by)| text.replace(it, by));
-        hide_keys(&hide_values(&text))
+        let text = lab_file::secrets::without_passwords(&hide_values(&text), HIDDEN);
+        hide_keys(&text)
     }
 }
 

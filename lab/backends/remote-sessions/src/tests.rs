@@ -132,6 +132,8 @@ fn secrets_are_hidden_and_the_rest_stays() {
         ("https://a.example/b?sv=1&sig=abc%2Fdef&se=2", "abc"),
         (r#"{"text":"{\"PrimaryKey\":\"two words\"}"}"#, "words"),
         ("Set-ClusterQuorum -AccessKey short", "short"),
+        ("started sqlcmd -U sa -P hunter3", "hunter3"),
+        ("cannot reach postgres://app:hunter4@db", "hunter4"),
         ("<nvpair passwd='é1' />", "é1"),
     ] {
         let hidden = secrets.hide(text);

@@ -2,7 +2,8 @@
 
 use clap::Args;
 use lab_file::Overrides;
-use lab_file::secrets::{HIDDEN, is_secret};
+
+use crate::terminal::output::secrets;
 
 #[derive(Clone, Debug, Default, Args)]
 pub(crate) struct Variables {
@@ -17,32 +18,31 @@ impl Variables {
         self.assignments.iter().cloned().collect()
     }
 
-    /// Returns the arguments that pass the same values to another process.
+    /// Returns a pipe from which another process takes the values with [`Self::receive`]. In its
+    /// arguments, all users could read them.
     #[cfg(feature = "suite")]
-    pub(crate) fn arguments(&self) -> Vec<String> {
-        self.overrides()
-            .iter()
-            .map(|(name, value)| argument(name, value))
-            .collect()
+    pub(crate) fn send(&self) -> std::io::Result<std::io::PipeReader> {
+        let (reader, writer) = std::io::pipe()?;
+        let assignments = self.assignments.clone();
+        // They may not fit into the pipe. If they do not arrive, the receiver says so.
+        std::thread::Builder::new().spawn(move || serde_json::to_writer(writer, &assignments))?;
+        Ok(reader)
     }
 
-    /// Drops the secrets, for a command whose lab file has their values.
-    #[cfg(live)]
-    pub(crate) fn drop_secrets(&mut self) {
-        self.assignments.retain(|it| !is_secret(&it.0));
+    /// Takes the values of [`Self::send`] from standard input.
+    #[cfg(feature = "suite")]
+    pub(crate) fn receive() -> serde_json::Result<Self> {
+        let assignments = serde_json::from_reader(std::io::stdin().lock())?;
+        Ok(Self { assignments })
     }
 
     /// Returns the arguments for a command that is printed or stored, without secrets.
     pub(crate) fn shown(&self) -> Vec<String> {
         let shown = |(name, value): (&String, &String)| {
-            argument(name, if is_secret(name) { HIDDEN } else { value })
+            format!("--var={name}={}", secrets::shown_variable(name, value))
         };
         self.overrides().iter().map(shown).collect()
     }
-}
-
-fn argument(name: &str, value: &str) -> String {
-    format!("--var={name}={value}")
 }
 
 /// Makes `--var` need the argument `file`, for commands in which that is optional.

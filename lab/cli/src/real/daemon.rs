@@ -48,6 +48,7 @@ pub(crate) fn keep(up: &Up, lab: Lab, backend: Backend) -> anyhow::Result<Exit> 
 
 /// Runs as the daemon of a kept lab that is started again.
 pub(super) fn resume(folder: LabFolder, wait: Option<Duration>) -> anyhow::Result<Exit> {
+    crate::terminal::output::secrets::attach(&folder.0);
     let Description {
         mut lab,
         record,

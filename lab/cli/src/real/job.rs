@@ -172,7 +172,6 @@ fn lab(path: &Path, attack: &mut Attack) -> anyhow::Result<Option<LabFile>> {
         return Ok(None);
     };
     attack.resolve(&lab);
-    attack.variables.drop_secrets();
     if lab.text.len() > LAB_MAX {
         output::error(
             "the lab file exceeds the 1 MB that a job can carry; put it into an image of your own",
@@ -188,7 +187,7 @@ fn lab(path: &Path, attack: &mut Attack) -> anyhow::Result<Option<LabFile>> {
     };
     Ok(Some(LabFile {
         path: inside.display().to_string(),
-        text: lab.text,
+        text: lab_file::secrets::redacted(&lab.text).text,
     }))
 }
 

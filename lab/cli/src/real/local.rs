@@ -37,9 +37,6 @@ pub(crate) fn build(
     keeps_data: bool,
 ) -> anyhow::Result<Live> {
     let plan = Plan::new(lab)?;
-    if !keeps_data {
-        output::secrets::keep(lab_live::secrets_outside(&plan, &lab.text));
-    }
     let has_default_nics = || {
         let warn = |why: &String| output::error(&format!("containers get no virtual NICs: {why}"));
         backend == Backend::Docker

@@ -67,9 +67,7 @@ impl Parity {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
         let mut all = Vec::new();
         for file in &self.files {
-            let Some(lab) =
-                check::load_with(file, &self.variables).inspect(output::secrets::keep_of)
-            else {
+            let Some(lab) = check::load_with(file, &self.variables) else {
                 return Ok(Exit::Usage);
             };
             all.extend(self.compare(&lab)?);

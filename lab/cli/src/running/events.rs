@@ -1,14 +1,12 @@
 //! `looksalive events`: the timeline of a running lab.
 
-use std::io::Write;
-
 use admin_api::{Event, Request, Response};
-use admin_server::access::client;
 use clap::Args;
 
 use super::requests;
 use crate::terminal::exit::Exit;
 use crate::terminal::format::Format;
+use crate::terminal::output;
 
 /// Print the timeline of a running lab
 #[derive(Debug, Args)]
@@ -33,9 +31,9 @@ impl Events {
             follow: self.follow,
         };
         let (mut printed, mut exit) = (Ok(()), Exit::Good);
-        client::ask(&folder, &what, |response| {
+        requests::follow(&folder, &what, |response| {
             if let Response::Refused { refusal } = &response {
-                crate::terminal::output::error(&refusal.reason);
+                output::error(&refusal.reason);
                 exit = Exit::Usage;
             }
             let Response::Event { event } = response else {
@@ -45,10 +43,7 @@ impl Events {
                 Format::Json => format!("{}\n", serde_json::json!(event)),
                 Format::Text => line(&event),
             };
-            let mut stdout = std::io::stdout().lock();
-            printed = stdout
-                .write_all(line.as_bytes())
-                .and_then(|()| stdout.flush());
+            printed = output::print_while_read(&line);
             printed.is_ok()
         })?;
         match printed {

@@ -49,6 +49,7 @@ enum Asked {
 /// Returns the handler of the page's requests for the named lab, or for the only lab that is up.
 pub(crate) fn watched(name: Option<&str>) -> anyhow::Result<Watched> {
     let folder = client::find(name)?;
+    crate::terminal::output::secrets::attach(&folder);
     Ok(Box::new(move |body| answer(&folder, body)))
 }
 

@@ -49,11 +49,22 @@ pub(crate) fn send_request(
 /// Sends a request and returns its first response.
 pub(crate) fn ask(folder: &Folder, request: &Request) -> anyhow::Result<Response> {
     let mut response = None;
-    client::ask(folder, request, |it| {
+    follow(folder, request, |it| {
         response = Some(it);
         false
     })?;
     response.with_context(|| format!("the lab in {} did not answer", folder.path().display()))
+}
+
+/// Sends a request, and passes each response to `each` until that returns false. The responses have
+/// the lab's secrets, which are masked in all output from now on.
+pub(crate) fn follow(
+    folder: &Folder,
+    request: &Request,
+    each: impl FnMut(Response) -> bool,
+) -> std::io::Result<()> {
+    output::secrets::attach(folder);
+    client::ask(folder, request, each)
 }
 
 pub(crate) fn status(folder: &Folder) -> anyhow::Result<Status> {

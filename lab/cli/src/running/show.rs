@@ -185,6 +185,9 @@ fn inspected(folder: &Folder) -> anyhow::Result<Inspected> {
         .then(|| crate::real::chap(folder))
         .transpose()?
         .map(|(user, secret)| Chap { user, secret });
+    // The user may have exported it under a secret name, for an initiator.
+    chap.iter()
+        .for_each(|it| output::secrets::reveal(&it.secret));
     Ok(Inspected { status, chap })
 }
 

@@ -79,7 +79,10 @@ impl Up {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
         // With `--keep` this is the daemon, whose parent has already printed the diagnostics.
         let lab = match self.keep {
-            true => built_in::read(&self.file, &self.variables)?.lab,
+            true => {
+                let variables = Variables::receive().context("cannot read the values of --var")?;
+                built_in::read(&self.file, &variables)?.lab
+            }
             false => check::load_for(&self.file, &self.variables, self.backend, DEFAULT_BACKEND),
         };
         let Some(mut lab) = lab else {
@@ -159,7 +162,7 @@ impl Up {
         command.arg("up").arg(&self.file).arg("--keep");
         command.args(["--backend", backend.label()]);
         command.args(["--speed", &self.speed.to_string()]);
-        command.args(self.variables.arguments());
+        command.stdin(self.variables.send()?);
         command.args(self.as_listed.then_some("--as-listed"));
         if self.wait {
             command.args(["--wait", "--timeout", &lab_file::span_text(self.timeout)]);
@@ -216,7 +219,11 @@ pub(crate) fn await_ready(mut daemon: Command, launch: Launch) -> anyhow::Result
     };
     Interrupts::listen(at_interrupt)?;
     daemon.envs(crate::terminal::logging::environment());
-    daemon.stdin(Stdio::null()).stdout(Stdio::piped());
+    // The daemon of a new lab reads the values of `--var`.
+    if launch != Launch::Build {
+        daemon.stdin(Stdio::null());
+    }
+    daemon.stdout(Stdio::piped());
     let daemon = platform::local::spawn_daemon(&mut daemon);
     let mut daemon = daemon.context("cannot start the lab daemon")?;
     Interrupts::pass_on_to(Some(&daemon));

@@ -83,12 +83,10 @@ impl Replay {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
         let lab = match &self.file {
             None => None,
-            Some(path) => {
-                match check::load_with(path, &self.variables).inspect(output::secrets::keep_of) {
-                    Some(lab) => Some(lab),
-                    None => return Ok(Exit::Usage),
-                }
-            }
+            Some(path) => match check::load_with(path, &self.variables) {
+                Some(lab) => Some(lab),
+                None => return Ok(Exit::Usage),
+            },
         };
         let stops = self.step || self.diff.is_some() || !self.breaks.is_empty();
         let live = lab.as_ref().and_then(|it| Backend::live(it, self.backend));

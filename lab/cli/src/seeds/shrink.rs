@@ -78,12 +78,10 @@ impl Shrink {
     pub(crate) fn run(mut self) -> anyhow::Result<Exit> {
         let lab = match &self.file {
             None => None,
-            Some(path) => {
-                match check::load_with(path, &self.variables).inspect(output::secrets::keep_of) {
-                    Some(lab) => Some(lab),
-                    None => return Ok(Exit::Usage),
-                }
-            }
+            Some(path) => match check::load_with(path, &self.variables) {
+                Some(lab) => Some(lab),
+                None => return Ok(Exit::Usage),
+            },
         };
         let live = lab
             .as_ref()

@@ -163,9 +163,7 @@ impl Swarm {
     pub(crate) fn run(mut self) -> anyhow::Result<Exit> {
         let lab = match &self.attack.file {
             None => None,
-            Some(path) => match check::load_with(path, &self.attack.variables)
-                .inspect(output::secrets::keep_of)
-            {
+            Some(path) => match check::load_with(path, &self.attack.variables) {
                 Some(lab) => Some(lab),
                 None => return Ok(Exit::Usage),
             },

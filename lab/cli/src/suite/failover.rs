@@ -59,7 +59,6 @@ pub(crate) fn run(
 ) -> anyhow::Result<Exit> {
     let earlier = flags.compare.as_deref().map(read_times).transpose()?;
     let (mut running, mut ended) = (None, None);
-    output::secrets::keep_of(lab);
     let exit = Contact::during("run", folder, |contact| {
         contact.begin()?;
         let Some(mut cluster) = name.find()? else {

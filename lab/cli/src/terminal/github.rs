@@ -54,7 +54,10 @@ pub(crate) fn tell(findings: &[Finding], title: &str, text: &str) -> anyhow::Res
         .collect();
     output::print(&lines)?;
     if let Some(path) = env::var_os("GITHUB_STEP_SUMMARY").filter(|it| !it.is_empty()) {
-        append(Path::new(&path), &summary(title, text))?;
+        append(
+            Path::new(&path),
+            &summary(title, &output::secrets::hide(text)),
+        )?;
     }
     Ok(())
 }

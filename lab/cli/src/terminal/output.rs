@@ -15,12 +15,14 @@ use terminal_size::{Height, Width, terminal_size_of};
 /// # Errors
 /// When standard output cannot be written for another reason than a closed pipe.
 pub(crate) fn print(text: &str) -> io::Result<()> {
+    ignore_closed_pipe(print_while_read(text))
+}
+
+/// Writes like [`print()`], for an endless output: a closed pipe is an error.
+pub(crate) fn print_while_read(text: &str) -> io::Result<()> {
     let mut stdout = io::stdout().lock();
-    ignore_closed_pipe(
-        stdout
-            .write_all(secrets::hide(text).as_bytes())
-            .and_then(|()| stdout.flush()),
-    )
+    stdout.write_all(secrets::hide(text).as_bytes())?;
+    stdout.flush()
 }
 
 /// Writes text for people like [`print()`], fitted to the terminal. A pipe gets whole lines.

@@ -124,10 +124,13 @@ pub(crate) fn last_lines(text: &str) -> Vec<String> {
 }
 
 /// Truncates a line to `characters_max` characters, and replaces control characters by spaces.
+/// The cut is marked, so that the beginning of a secret before it is recognised.
 pub fn printable(line: &str, characters_max: usize) -> String {
     let shown = |it: char| if it.is_control() { ' ' } else { it };
-    let characters = line.trim_end().chars().take(characters_max);
-    characters.map(shown).collect()
+    let line = line.trim_end();
+    let cut = line.chars().nth(characters_max).map(|_| '…');
+    let kept = characters_max.saturating_sub(cut.map_or(0, |_| 1));
+    line.chars().take(kept).map(shown).chain(cut).collect()
 }
 
 #[cfg(test)]

@@ -63,6 +63,7 @@ pub use yaml::{DEPTH_MAX, VALUES_MAX};
 use include::Home;
 use model::Lab;
 use model::core::AVAILABLE_STORAGE;
+use secrets::Secrets;
 use syntax::{Decode, Decoder, LabFile};
 
 /// Returns whether a resource type name is built in, and so cannot be registered.
@@ -90,9 +91,23 @@ pub struct Checked {
     pub lab: Option<Lab>,
     /// What has made it a file of today, if it is one of an earlier release.
     pub upgrade: Option<Upgrade>,
+    /// What no output may show, whether or not the file is valid.
+    pub secrets: Secrets,
 }
 
 impl Checked {
+    /// Returns the findings of a text that is no lab, or no valid one.
+    fn without_lab(source: Source, diagnostics: Vec<Diagnostic>, omitted: usize) -> Self {
+        Self {
+            source,
+            diagnostics,
+            omitted,
+            lab: None,
+            upgrade: None,
+            secrets: Secrets::default(),
+        }
+    }
+
     /// Returns whether the file can be run.
     #[must_use]
     pub fn is_good(&self) -> bool {
@@ -162,22 +177,13 @@ pub fn check_among_with(name: &str, files: &[(&str, &str)], overrides: &Override
 /// Runs [`check`] on `bytes` as the content of the file at `path`. Messages call the file `name`.
 #[must_use]
 pub fn check_at(name: &str, path: &Path, bytes: &[u8]) -> Checked {
-    check_on_disk(name, path, bytes, &Overrides::new())
-}
-
-fn check_on_disk(name: &str, path: &Path, bytes: &[u8], overrides: &Overrides) -> Checked {
-    let mut checked = check_read(name, Home::Disk(path), bytes, overrides);
-    if let Some(lab) = &mut checked.lab {
-        let path = std::path::absolute(path).ok();
-        lab.file_directory = path.and_then(|it| Some(it.parent()?.to_owned()));
-    }
-    checked
+    check_read(name, Home::Disk(path), bytes, &Overrides::new())
 }
 
 fn check_read(name: &str, home: Home<'_>, bytes: &[u8], overrides: &Overrides) -> Checked {
     let (mut source, root) = parse(name, bytes);
     let mut sink = diagnostic::Sink::default();
-    let whole = match root {
+    let mut whole = match root {
         Ok(root) => include::merge_includes(&mut source, root, home, &mut sink),
         Err(mut problem) => {
             if problem.rule == Rule::Syntax {
@@ -187,27 +193,25 @@ fn check_read(name: &str, home: Home<'_>, bytes: &[u8], overrides: &Overrides) -
             None
         }
     };
-    if let Some(mut root) = whole {
-        variables::override_defaults(&mut root, overrides, &mut sink);
+    if let Some(root) = &mut whole {
+        variables::override_defaults(root, overrides, &mut sink);
         if !sink.has_errors() {
-            let mut checked = check_tree(source, &mut root, !overrides.is_empty());
-            variables::blame_overrides(&mut root, overrides, &mut checked.diagnostics);
+            let mut checked = check_tree(source, root, !overrides.is_empty());
+            variables::blame_overrides(root, overrides, &mut checked.diagnostics);
             if !checked.is_good()
                 && let (source, Ok(written)) = parse(name, bytes)
             {
                 correct::offer(&source, &written, &mut checked.diagnostics);
             }
-            return checked;
+            if let (Some(lab), Home::Disk(path)) = (&mut checked.lab, home) {
+                let path = std::path::absolute(path).ok();
+                lab.file_directory = path.and_then(|it| Some(it.parent()?.to_owned()));
+            }
+            return checked.with_secrets(Some(root));
         }
     }
     let (diagnostics, omitted) = sink.finish();
-    Checked {
-        source,
-        diagnostics,
-        omitted,
-        lab: None,
-        upgrade: None,
-    }
+    Checked::without_lab(source, diagnostics, omitted).with_secrets(whole.as_ref())
 }
 
 /// Parses a file into a YAML tree, or returns its first encoding or syntax error.
@@ -251,7 +255,7 @@ pub fn check_path(path: &Path) -> io::Result<Checked> {
 /// As [`check_path`].
 pub fn check_path_with(path: &Path, overrides: &Overrides) -> io::Result<Checked> {
     let (name, bytes) = (path.display().to_string(), read::bytes(path)?);
-    Ok(check_on_disk(&name, path, &bytes, overrides))
+    Ok(check_read(&name, Home::Disk(path), &bytes, overrides))
 }
 
 /// Decodes the merged tree of a lab. Every caller that resolves a lab uses this function, so all of
@@ -291,5 +295,6 @@ fn check_tree(source: Source, whole: &mut yaml::Node, is_changed: bool) -> Check
         omitted,
         lab: lab.filter(|_| good),
         upgrade,
+        secrets: Secrets::default(),
     }
 }

@@ -45,7 +45,7 @@ pub fn render_fitted(checked: &Checked, colour: bool, width: Option<usize>) -> S
     let handler = handler.with_context_lines(0).with_links(false);
     let mut text = String::new();
     for diagnostic in &checked.diagnostics {
-        let finding = Finding::new(diagnostic, &checked.source, room);
+        let finding = Finding::new(diagnostic, checked, room);
         // Writing to a string cannot fail, and an excerpt is always readable.
         let _ = handler.render_report(&mut text, &finding);
     }
@@ -66,7 +66,10 @@ struct Finding<'a> {
 
 impl<'a> Finding<'a> {
     /// The excerpt has about `room` bytes at most.
-    fn new(diagnostic: &'a Diagnostic, source: &'a Source, room: usize) -> Self {
+    fn new(diagnostic: &'a Diagnostic, checked: &'a Checked, room: usize) -> Self {
+        let Checked {
+            source, secrets, ..
+        } = checked;
         let line = source.line_span(diagnostic.span.start);
         let start = diagnostic.span.start.min(line.end);
         let end = diagnostic
@@ -86,8 +89,9 @@ impl<'a> Finding<'a> {
             start: source.boundary(start - before),
             end: source.boundary(mark.end + after.min(spare - before)),
         };
-        let text = without_controls(source.slice(shown));
-        let fix = |it: &crate::TextEdit| format!("fix: {}", it.describe(source));
+        let text = without_controls(&secrets.excerpt(source, shown));
+        let fix =
+            |it: &crate::TextEdit| format!("fix: {}", secrets.masks.hide(&it.describe(source)));
         let help = diagnostic.hint.iter().cloned();
         Self {
             diagnostic,

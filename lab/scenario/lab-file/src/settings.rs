@@ -150,13 +150,7 @@ impl Settings {
     #[must_use]
     pub fn finish(self, colour: bool) -> Option<String> {
         let (diagnostics, omitted) = self.sink.finish();
-        let checked = Checked {
-            source: self.source,
-            diagnostics,
-            omitted,
-            lab: None,
-            upgrade: None,
-        };
+        let checked = Checked::without_lab(self.source, diagnostics, omitted).with_secrets(None);
         (!checked.diagnostics.is_empty()).then(|| render::render(&checked, colour))
     }
 }

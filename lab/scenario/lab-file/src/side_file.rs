@@ -11,6 +11,7 @@ pub(crate) fn check<S: Decode, T>(
     resolve: fn(&S, &mut Decoder<'_>) -> Option<T>,
 ) -> (Checked, Option<T>) {
     let (source, root) = parse(name, bytes);
+    let tree = root.as_ref().ok().cloned();
     let (sink, resolved) = match root {
         Ok(root) => {
             let mut decoder = Decoder::new(&source);
@@ -26,12 +27,6 @@ pub(crate) fn check<S: Decode, T>(
     };
     let is_good = !sink.has_errors();
     let (diagnostics, omitted) = sink.finish();
-    let checked = Checked {
-        source,
-        diagnostics,
-        omitted,
-        lab: None,
-        upgrade: None,
-    };
+    let checked = Checked::without_lab(source, diagnostics, omitted).with_secrets(tree.as_ref());
     (checked, resolved.filter(|_| is_good))
 }

@@ -12,7 +12,7 @@ use crate::syntax::{
 use crate::yaml::{Node, VALUES_MAX, Value};
 
 /// Longest value of a variable in bytes.
-const VALUE_BYTES_MAX: usize = 256;
+pub(crate) const VALUE_BYTES_MAX: usize = 256;
 
 /// Values that override the defaults of a lab file's variables, by name.
 pub type Overrides = BTreeMap<String, String>;

@@ -185,13 +185,7 @@ fn is_given(what: &str, text: &str) -> Result<(), String> {
 }
 
 pub(crate) fn show(source: Source, diagnostics: Vec<Diagnostic>) -> String {
-    let checked = crate::Checked {
-        source,
-        diagnostics,
-        omitted: 0,
-        lab: None,
-        upgrade: None,
-    };
+    let checked = crate::Checked::without_lab(source, diagnostics, 0).with_secrets(None);
     render::render(&checked, false)
 }
 

@@ -80,9 +80,7 @@ struct Spread {
 
 impl Failover {
     pub(super) fn run(&self, format: Format) -> anyhow::Result<Exit> {
-        let Some(lab) =
-            check::load_with(&self.file, &self.variables).inspect(output::secrets::keep_of)
-        else {
+        let Some(lab) = check::load_with(&self.file, &self.variables) else {
             return Ok(Exit::Usage);
         };
         let predicted = self.measure(&lab, Backend::Sim)?;

@@ -2,7 +2,7 @@
 //! passwords, so all are left out.
 
 use super::masks::is_plain;
-use super::{Redacted, entries_below, parse, redacted, replaced};
+use super::{Redacted, entries, parse, redacted, replaced};
 use crate::write;
 
 /// The keys whose values are command lines.
@@ -66,21 +66,19 @@ pub fn cut_at_arguments(step: &str) -> String {
 pub fn without_arguments(lab: &str) -> Redacted {
     let Redacted { text, mut masks } = redacted(lab);
     let root = parse(&text);
-    let commands = root
-        .iter()
-        .flat_map(entries_below)
-        .filter(|it| KEYS.contains(&it.0));
-    let commands = Vec::from_iter(commands.filter_map(|(_, it)| Some((it, it.text()?))));
+    let mut commands = root.as_ref().map(entries::of_tree).unwrap_or_default();
+    commands.retain(|it| KEYS.contains(&it.keys.own));
     let named = |line: &str| match program_of(line) {
         program if program == line.trim() => write::quoted(program),
         program => write::quoted(&format!("{program} …")),
     };
-    let text = replaced(&text, commands.iter().map(|(it, line)| (*it, named(line))));
-    let words = commands.iter().flat_map(|it| {
-        it.1.split(|it: char| it.is_whitespace() || "\"'".contains(it))
-    });
-    let is_password = |it: &&str| it.len() >= 8 && !is_plain(it) && !text.contains(*it);
-    masks.add(words.filter(is_password), &text);
+    let text = replaced(&text, commands.iter().map(|it| (it.span, named(it.text))));
+    let is_gap = |it: char| it.is_whitespace() || "\"'".contains(it);
+    for word in commands.iter().flat_map(|it| it.text.split(is_gap)) {
+        if word.len() >= 8 && !is_plain(word) && !word.contains(super::HIDDEN) {
+            masks.add(word, |it| text.contains(it));
+        }
+    }
     let text = masks.hide(&text).into_owned();
     Redacted { text, masks }
 }

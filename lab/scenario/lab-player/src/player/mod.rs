@@ -221,7 +221,7 @@ struct Player<'p> {
 
 impl<'p> Player<'p> {
     fn new(target: &'p mut dyn ClusterUnderTest, (progress, watch, pupil): Audience<'p>) -> Self {
-        let log = StepLog::of(target.lab());
+        let log = StepLog::if_enabled();
         Self {
             target,
             rows: Vec::new(),
