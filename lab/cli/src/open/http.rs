@@ -9,6 +9,8 @@ use std::time::{Duration, Instant};
 
 use page::{RUN_REQUEST_BYTES_MAX, Route};
 
+use crate::terminal::output::secrets;
+
 /// Longest head of a request, in bytes.
 const HEAD_BYTES_MAX: u64 = 16 << 10;
 /// Most headers of a request.
@@ -72,7 +74,7 @@ impl Response {
             self.body.len()
         );
         stream.write_all(head.as_bytes())?;
-        stream.write_all(&self.body)?;
+        stream.write_all(&secrets::hide_bytes(&self.body))?;
         stream.flush()
     }
 }
@@ -82,6 +84,7 @@ pub(super) type Answer<'a> = dyn Fn(&Request, &dyn Fn() -> bool) -> Response + S
 
 /// Answers requests until the program ends.
 pub(super) fn serve(listener: &TcpListener, port: u16, answer: &Answer<'_>) {
+    secrets::stop_learning();
     let busy = AtomicUsize::new(0);
     thread::scope(|scope| {
         for stream in listener.incoming().filter_map(accepted) {
