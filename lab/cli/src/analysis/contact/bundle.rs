@@ -11,6 +11,7 @@ use zip::{ZipArchive, ZipWriter};
 
 use super::{Contact, LISTING, Manifest, TRANSCRIPT, VERSION};
 use crate::terminal::output::files::Folder;
+use crate::terminal::output::secrets as filter;
 
 const MANIFEST: &str = "looksalive.json";
 const MANIFEST_BYTES_MAX: u64 = 1 << 20;
@@ -83,13 +84,14 @@ impl Bundle {
 pub(super) fn write(contact: &Contact, transcript: Option<File>, to: &mut File) -> io::Result<()> {
     let mut zip = ZipWriter::new(to);
     zip.start_file(MANIFEST, options())?;
-    serde_json::to_writer_pretty(&mut zip, &contact.manifest)?;
+    let manifest = serde_json::to_vec_pretty(&contact.manifest)?;
+    zip.write_all(&filter::hide_bytes(&manifest))?;
     if let Some(logs) = &contact.logs {
         zip.merge_archive(ZipArchive::new(logs)?)?;
     }
     if let Some(listing) = &contact.listing {
         zip.start_file(LISTING, options())?;
-        zip.write_all(listing)?;
+        zip.write_all(&filter::hide_bytes(listing))?;
     }
     if let Some(mut transcript) = transcript {
         zip.start_file(TRANSCRIPT, options())?;
@@ -131,7 +133,7 @@ pub(super) fn add_logs(
                 "\r\n"
             };
             if written.is_ok() {
-                written = write!(text, "{end}{}", hide(secrets, line));
+                written = write!(text, "{end}{}", filter::hide(&hide(secrets, line)));
             }
         })?;
         written.and_then(|()| text.flush())?;
