@@ -45,12 +45,13 @@ pub(super) fn build(
         command.arg("--file").arg(context.join(file));
     }
     command.args(build.target.iter().map(|it| format!("--target={it}")));
-    command.args(
-        build
-            .arguments
-            .iter()
-            .map(|(name, value)| format!("--build-arg={name}={value}")),
-    );
+    for (name, value) in &build.arguments {
+        // A value may be secret, and all users can read a command line.
+        match configures_client(name) {
+            true => command.arg(format!("--build-arg={name}={value}")),
+            false => command.arg(format!("--build-arg={name}")).env(name, value),
+        };
+    }
     match command
         .arg(&context)
         .envs(lab.map(|it| (rhs::family::LAB, it.as_str())))
@@ -62,4 +63,20 @@ pub(super) fn build(
         Ok(_) => Err(failed("see the output of the build above".to_owned())),
         Err(why) => Err(failed(why.to_string())),
     }
+}
+
+/// Returns whether a variable in the environment of `docker` or `podman` would change that program.
+fn configures_client(name: &str) -> bool {
+    let prefixes = [
+        "BUILDAH_",
+        "BUILDKIT_",
+        "BUILDX_",
+        "CONTAINER",
+        "DOCKER_",
+        "LD_",
+        "XDG_",
+    ];
+    let is_setting = ["HOME", "PATH", "TMPDIR", "USER"].contains(&name)
+        || prefixes.iter().any(|it| name.starts_with(it));
+    is_setting && !lab_file::secrets::is_secret(name)
 }
