@@ -1,5 +1,8 @@
 //! What a lab's commands must not give away or reach.
 
+mod commands;
+mod search;
+
 use std::fs;
 
 use super::bench::Bench;
@@ -39,6 +42,25 @@ fn a_secret_that_a_program_prints_reaches_no_report() {
         let path = file.unwrap().path();
         let contents = String::from_utf8_lossy(&fs::read(&path).unwrap()).replace('\0', "");
         assert!(!contents.contains("s3cret"), "{path:?}");
+    }
+}
+
+#[test]
+fn inspect_prints_the_chap_secret_that_the_user_has_exported() {
+    let bench = Bench::new("local");
+    bench.up();
+    let inspected = bench.json(&["inspect"]);
+    let secret = inspected["chap"]["secret"].as_str().unwrap();
+    for format in ["text", "json"] {
+        let mut inspect = bench.command(&["inspect", "--format", format]);
+        let output = inspect
+            .env("LIBISCSI_CHAP_PASSWORD", secret)
+            .output()
+            .unwrap();
+        assert!(
+            String::from_utf8_lossy(&output.stdout).contains(secret),
+            "{output:?}"
+        );
     }
 }
 
