@@ -1,6 +1,6 @@
 #!/bin/sh
 # Runs real clients as the owner, as root and as another user against the services that listen on
-# loopback: those of `looksalive target`, of `looksalive directory`, and of a lab.
+# loopback: those of `looksalive target`, of `looksalive directory`, of the console and of a lab.
 #
 #   conformance/suites/directory/other-users.sh [PROGRAM]
 #
@@ -107,6 +107,23 @@ target 0 127.0.0.1 0
 export SUDO_UID="$owner"
 target "$owner 0" 127.0.0.1 0
 unset SUDO_UID
+
+# console USERS VARIABLE...
+console() {
+    users=$1
+    shift
+    kill "$running" && { wait "$running" || true; }
+    rm -f log
+    setpriv --reuid "$owner" --regid "$owner" --clear-groups env "$@" "$program" open >log &
+    running=$!
+    within 60 grep -qs '^http' log
+    admits "$users" bash -c 'exec 3<>/dev/tcp/127.0.0.1/13343 &&
+        printf "GET /api/labs HTTP/1.1\r\nHost: localhost:13343\r\n\r\n" >&3 &&
+        grep -q "200 OK" <&3'
+}
+
+console "$owner 0"
+console "$owner 0 $other" LOOKSALIVE_ALL_USERS=1
 
 cat >fs.lab.yaml <<'END'
 lab: 6

@@ -117,12 +117,13 @@ impl Open {
         };
         let listener = listener.with_context(|| format!("cannot listen at port {}", self.port))?;
         let port = listener.local_addr()?.port();
+        let admits = platform::gate(listener.local_addr()?)?;
         let address = format!("http://127.0.0.1:{port}{path}");
         output::print(&format!("{address}\n{more}\n"))?;
         if !self.no_browser && std::io::stdout().is_terminal() {
             browse(&address);
         }
-        http::serve(&listener, port, answer);
+        http::serve(&listener, port, &admits, answer);
         Ok(Exit::Good)
     }
 }

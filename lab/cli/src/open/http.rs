@@ -2,7 +2,7 @@
 //! time. It refuses requests that another site's page has sent.
 
 use std::io::{self, BufRead, BufReader, Read, Write};
-use std::net::{Shutdown, TcpListener, TcpStream};
+use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -82,12 +82,18 @@ impl Response {
 /// A request handler. Its second argument returns whether the browser is still waiting.
 pub(super) type Answer<'a> = dyn Fn(&Request, &dyn Fn() -> bool) -> Response + Sync + 'a;
 
-/// Answers requests until the program ends.
-pub(super) fn serve(listener: &TcpListener, port: u16, answer: &Answer<'_>) {
+/// Answers the requests of the clients that it `admits`, until the program ends.
+pub(super) fn serve(
+    listener: &TcpListener,
+    port: u16,
+    admits: &dyn Fn(SocketAddr) -> bool,
+    answer: &Answer<'_>,
+) {
     secrets::stop_learning();
     let busy = AtomicUsize::new(0);
+    let is_admitted = |stream: &TcpStream| stream.peer_addr().is_ok_and(admits);
     thread::scope(|scope| {
-        for stream in listener.incoming().filter_map(accepted) {
+        for stream in listener.incoming().filter_map(accepted).filter(is_admitted) {
             if busy.fetch_add(1, Ordering::SeqCst) >= AT_ONCE_MAX {
                 busy.fetch_sub(1, Ordering::SeqCst);
                 continue;

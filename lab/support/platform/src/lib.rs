@@ -9,6 +9,8 @@ mod unix;
 #[cfg(windows)]
 mod windows;
 
+use std::io;
+use std::net::SocketAddr;
 use std::path::PathBuf;
 
 #[cfg(unix)]
@@ -29,6 +31,25 @@ pub use system::{
 #[must_use]
 pub fn state_folder() -> Option<PathBuf> {
     variable("LOOKSALIVE_STATE").or_else(|| Some(system::user_state()?.join("looksalive")))
+}
+
+/// Returns the check of the clients of a TCP service at `address`. On loopback it admits this user
+/// and root. Only Linux is asked who owns a socket, so other systems admit every client.
+///
+/// # Errors
+/// The kernel does not tell the users of sockets.
+pub fn gate(address: SocketAddr) -> io::Result<impl Fn(SocketAddr) -> bool> {
+    #[cfg(target_os = "linux")]
+    {
+        use loopback::{Gate, Protocol, Users};
+        let gate = Gate::new(Users::from_environment(), Protocol::Tcp, address)?;
+        Ok(move |client| gate.admits(client))
+    }
+    #[cfg(not(target_os = "linux"))]
+    {
+        let _unguarded = address;
+        Ok(|_| true)
+    }
 }
 
 /// Returns the path in an environment variable, unless that is empty.
