@@ -53,6 +53,29 @@ it 'keeps state in a session until it is removed' {
     (same "$kept $($session.State)" '5 Closed') -and
     (refuses { Invoke-Command $session { 1 } } InvokeCommandCommandInvalidSessionState)
 }
+it 'runs a remote block in the folder of its node, however it is sent' {
+    $mine = New-Item -ItemType Directory (Join-Path ([IO.Path]::GetTempPath()) (New-Guid))
+    $block = {
+        $PWD.ProviderPath; [IO.Path]::GetFullPath('.'); sh -c pwd; Convert-Path ~; $HOME
+        1 | ForEach-Object -Parallel { $PWD.ProviderPath }
+    }
+    $file, $before = (New-Item "$mine/block.ps1" -Value "$block"), [Environment]::CurrentDirectory
+    Push-Location $mine
+    try {
+        $session = New-PSSession n2
+        $seen = @(
+            Invoke-Command n2 $block
+            Invoke-Command $session $block
+            Invoke-Command n2 -FilePath $file
+            Invoke-Command n2 $block -AsJob | Receive-Job
+            Invoke-Command n3 { Invoke-Command n2 -FilePath $args[0] } -ArgumentList "$file"
+        )
+        $seen += Invoke-Command n2 { Start-Job { $PWD.ProviderPath } | Receive-Job -Wait }
+        $after = "$PWD $([Environment]::CurrentDirectory)"
+    } finally { Pop-Location; Remove-PSSession $session; Remove-Item $mine -Recurse }
+    (same "$($seen.Count) [$($seen -notlike '*/nodes/n2/C/Users/*')]" '31 []') -and
+    (same $after "$mine $before")
+}
 it 'runs a remote block as a job, and no block here for want of a name' {
     $names = Invoke-Command n1, n3 { hostname } -AsJob | Wait-Job | Receive-Job
     (same "$names" 'n1 n3') -and (refuses { Invoke-Command -ComputerName $null { 1 } } Invoke)

@@ -205,14 +205,34 @@ public static class SystemDrive
         }
     }
 
+    /// Creates the folder in which remoting starts, on the drive at `root`.
+    internal static string CreateDocuments(string root) => Directory
+        .CreateDirectory(Path.Combine(root, "Users", Environment.UserName, "Documents")).FullName;
+
+    /// Gives the runspace of a session its home and its location on the node's drive.
+    public static void LogOn(SessionState state)
+    {
+        var root = state.Drive.Get("C").Root;
+        var documents = CreateDocuments(root);
+        Environment.CurrentDirectory = documents;
+        // The home is a path of the host, like TEMP.
+        var home = Path.GetDirectoryName(documents);
+        state.Provider.GetOne("FileSystem").Home = home;
+        Environment.SetEnvironmentVariable("USERPROFILE", home);
+        state.InvokeCommand.InvokeScript("Set-Variable HOME $args[0] -Scope Global -Force", home);
+        state.Path.SetLocation(WildcardPattern.Escape("C:/" + Path.GetRelativePath(root, documents)));
+    }
+
     /// Ends a lab. A script that has its drive there keeps a temporary copy.
     internal static void Outlive(Lab lab, SessionState state)
     {
         var root = state.Drive.GetAll().FirstOrDefault(it => it.Name == "C")?.Root;
         var isLost = root?.StartsWith(lab.Folder) == true;
         if (isLost) { Copy(new DirectoryInfo(root), Create(null, Lab.Setting("COMPUTERNAME"))); }
+        var isLoggedOn = isLost && state.Provider.GetOne("FileSystem").Home.StartsWith(root);
         lab.End();
         if (isLost) { Mount(state); } else { Hosts.Refresh(); }
+        if (isLoggedOn) { LogOn(state); }
     }
 
     static void Copy(DirectoryInfo from, string to)

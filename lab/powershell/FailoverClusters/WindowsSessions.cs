@@ -2,6 +2,7 @@
 using System;
 using System.Collections;
 using System.Collections.Generic;
+using System.IO;
 using System.Linq;
 using System.Management.Automation;
 using System.Management.Automation.Runspaces;
@@ -31,7 +32,7 @@ public class NodeSession
     public override string ToString() => ComputerName;
 }
 
-/// A runspace of its own in this process, with the name, drive and environment of a node.
+/// A runspace of its own in this process, with the name, drive, folder and environment of a node.
 public sealed class RemoteSession : NodeSession
 {
     readonly string node;
@@ -61,7 +62,8 @@ public sealed class RemoteSession : NodeSession
         isClosed = true;
     }
 
-    /// A process has one environment, so it is the session's for the time of the call.
+    /// A process has one environment and one working folder, from which .NET resolves paths. So
+    /// both are the session's for the time of the call.
     internal void Use(Action<Runspace> act)
     {
         if (State is var state and not RunspaceState.Opened)
@@ -70,13 +72,31 @@ public sealed class RemoteSession : NodeSession
                 $"The session to '{ComputerName}' is {state}. Create a new one.",
                 "InvokeCommandCommandInvalidSessionState", ErrorCategory.InvalidOperation);
         }
+        var outerFolder = WorkingFolder();
         var outer = Swap(environment);
-        try { act(runspace ??= Start()); } finally { environment = Swap(outer); }
+        try
+        {
+            runspace ??= Start();
+            var drive = runspace.SessionStateProxy.Drive.Get("C").Root;
+            Environment.CurrentDirectory = SystemDrive.CreateDocuments(drive);
+            act(runspace);
+        }
+        finally
+        {
+            environment = Swap(outer);
+            if (Directory.Exists(outerFolder)) { Environment.CurrentDirectory = outerFolder; }
+        }
         // A shell without a lab takes the one that the block has created.
         if (booted == null && !Equals(environment[Lab.Variable], outer[Lab.Variable]))
         {
             Lab.Adopt((string)environment[Lab.Variable], (string)environment["COMPUTERNAME"]);
         }
+    }
+
+    /// Null if the folder has been deleted.
+    static string WorkingFolder()
+    {
+        try { return Environment.CurrentDirectory; } catch (IOException) { return null; }
     }
 
     static IDictionary Swap(IDictionary to)
@@ -92,11 +112,15 @@ public sealed class RemoteSession : NodeSession
 
     static Runspace Start()
     {
-        var bin = System.IO.Path.GetDirectoryName(typeof(Lab).Assembly.Location);
+        var bin = Path.GetDirectoryName(typeof(Lab).Assembly.Location);
         var runspace = RunspaceFactory.CreateRunspace(InitialSessionState.CreateDefault2());
         runspace.Open();
         using var shell = System.Management.Automation.PowerShell.Create(runspace);
         shell.AddScript(". $args[0]").AddArgument($"{bin}/../../LabWindows/import.ps1").Invoke();
+        shell.Commands.Clear();
+        shell.AddScript($"[{typeof(SystemDrive)}]::LogOn($ExecutionContext.SessionState)").Invoke();
+        // The block would run in the user's own folder.
+        if (shell.HadErrors) { throw shell.Streams.Error[^1].Exception; }
         return runspace;
     }
 }

@@ -20,6 +20,9 @@ if ($env:LOOKSALIVE_CLUSTER_ONLY) {
         'Restart-Computer or cluster.exe, acts on real computers.')
 } else {
     Import-Module "$PSScriptRoot/LabWindows.psd1" -DisableNameChecking -ErrorAction Stop
+    # A job enters its folder before it has the drive C:.
+    $PSDefaultParameterValues['Start-Job:WorkingDirectory'] =
+        { (Get-Location -PSProvider FileSystem).ProviderPath }
 }
 $PSDefaultParameterValues['Start-*Job:InitializationScript'] =
     [scriptblock]::Create("{ . '$($PSCommandPath.Replace("'", "''"))' }")
