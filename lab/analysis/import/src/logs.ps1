@@ -55,7 +55,10 @@ function Get-LooksaliveLog([double]$hours, [string[]]$nodes, [scriptblock]$onErr
         Add-Type -AssemblyName System.IO.Compression.FileSystem
         [IO.Compression.ZipFile]::CreateFromDirectory($folder, "$folder.zip")
         "$folder.zip"
+    } catch {
+        Remove-Item -LiteralPath "$folder.zip" -ErrorAction Ignore
+        throw
     } finally {
-        Remove-Item $folder -Recurse -Force -ErrorAction Ignore
+        Remove-Item -LiteralPath $folder -Recurse -Force -ErrorAction Ignore
     }
 }

@@ -14,9 +14,12 @@ function Get-Version {
         "FailoverClusters $($module.Version); culture $PSCulture"
 }
 
-# Keeps a temporary file for Read-Download. The system deletes it, however the session ends.
+# Keeps a temporary file for Read-Download. It is deleted at once, and lasts as long as it is open,
+# so that it is gone however the session ends.
 function Open-Download([string]$Path) {
-    $global:Download = New-Object IO.FileStream ($Path, 'Open', 'Read', 'None', 4096, 'DeleteOnClose')
+    try {
+        $global:Download = [IO.File]::Open($Path, [IO.FileMode]::Open, [IO.FileAccess]::Read, [IO.FileShare]::Delete)
+    } finally { [IO.File]::Delete($Path) }
 }
 
 # Returns the next bytes in Base64, and nothing at the end.
