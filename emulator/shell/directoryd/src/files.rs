@@ -2,8 +2,12 @@
 
 use std::fs;
 use std::io;
-use std::net::SocketAddr;
-use std::path::Path;
+use std::net::{IpAddr, SocketAddr};
+use std::path::{Path, PathBuf};
+
+use directory::kerberos;
+use directory::store::Store;
+use durable::claim;
 
 use crate::accounts::Accounts;
 use crate::options::Options;
@@ -18,9 +22,36 @@ pub(crate) fn write(options: &Options, accounts: &Accounts) -> io::Result<()> {
     let at = |port: u16| SocketAddr::new(options.listen, port);
     let krb5 = accounts.configuration(at(ports.kerberos), at(ports.kpasswd));
     put(&options.state.join(KERBEROS), krb5.as_bytes())?;
-    let Options { listen, domain, .. } = options;
-    let resolver = format!("search {domain}\nnameserver {listen}\n");
+    let resolver = resolver(&options.domain, options.listen);
     put(&options.state.join(RESOLVER), resolver.as_bytes())
+}
+
+/// Returns a client file that no start of this domain has written, at whatever address.
+pub(crate) fn changed(folder: &Path, store: &Store) -> Option<PathBuf> {
+    let is_kerberos = |text: &str| {
+        let sockets = value(text, "kdc = ").zip(value(text, "kpasswd_server = "));
+        sockets.is_some_and(|(kdc, kpasswd)| text == kerberos::configuration(store, kdc, kpasswd))
+    };
+    let is_resolver = |text: &str| {
+        let written = value(text, "nameserver ").map(|it| resolver(&store.domain().dns, it));
+        written.is_some_and(|it| it.eq_ignore_ascii_case(text))
+    };
+    let check = |name: &str, is_ours: &dyn Fn(&str) -> bool| {
+        let path = folder.join(name);
+        let exists = fs::symlink_metadata(&path).is_ok() && !claim::is_empty_file(&path);
+        (exists && !fs::read_to_string(&path).is_ok_and(|it| is_ours(&it))).then_some(path)
+    };
+    check(KERBEROS, &is_kerberos).or_else(|| check(RESOLVER, &is_resolver))
+}
+
+/// Returns the value in the first line that begins with `key`.
+fn value<T: std::str::FromStr>(text: &str, key: &str) -> Option<T> {
+    let value = text.lines().find_map(|it| it.trim().strip_prefix(key));
+    value?.parse().ok()
+}
+
+fn resolver(domain: &str, server: IpAddr) -> String {
+    format!("search {domain}\nnameserver {server}\n")
 }
 
 fn put(path: &Path, bytes: &[u8]) -> io::Result<()> {

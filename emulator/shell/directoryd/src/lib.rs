@@ -28,4 +28,4 @@ pub use loopback::Users;
 pub use options::{KeyOption, Options, OptionsError, ServicePorts, UserOption};
 pub use server::{Server, StartError, wall_time};
 pub use shares::Random;
-pub use stored::{KERBEROS, verify};
+pub use stored::{KERBEROS, claim, verify};

@@ -10,6 +10,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use base::WallTime;
 use control::{Control, Fields};
 use directory::ldap::Connection;
+use durable::claim::ForeignFile;
 use durable::seal::Damage;
 use loopback::{Gate, Protocol};
 use nameservice::dns::Transport;
@@ -43,6 +44,15 @@ pub enum StartError {
     /// Another directory uses the state folder.
     #[error("another directory uses {}: stop it, or name another --state", .0.display())]
     InUse(PathBuf),
+    /// The state folder has a file of the user's where the directory would write.
+    #[error(transparent)]
+    Foreign(#[from] ForeignFile),
+    /// A file for clients is not as the directory has written it.
+    #[error(
+        "{} has been changed, and would be overwritten. Move it away, and it is written again",
+        .0.display()
+    )]
+    Changed(PathBuf),
     /// A file in the state folder is damaged.
     #[error("{}. {}; or name another --state for a new domain", .0, .0.way_out())]
     Damaged(Damage),

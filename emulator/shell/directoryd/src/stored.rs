@@ -7,21 +7,23 @@ use std::path::{Path, PathBuf};
 
 use directory::der;
 use directory::store::{self, Store};
+use durable::claim;
 use durable::seal::{self, Damage, Flaw, Seal};
 use nameservice::dns::Change;
 use nameservice::netbios::KeptName;
 use serde::de::DeserializeOwned;
 
+use crate::files;
 use crate::server::StartError;
 
 /// The journals, in the order in which a new directory creates them.
 pub(crate) const ACCOUNTS: &str = "accounts.der";
 pub(crate) const ZONES: &str = "zones.jsonl";
 pub(crate) const NAMES: &str = "names.jsonl";
-/// The files for clients, which every start writes again.
-/// The configuration for Kerberos clients in the state folder.
+/// The configuration for Kerberos clients in the state folder. Every start writes it again.
 pub const KERBEROS: &str = "krb5.conf";
 pub(crate) const RESOLVER: &str = "resolv.conf";
+const FILES: [&str; 5] = [ACCOUNTS, ZONES, NAMES, KERBEROS, RESOLVER];
 
 /// The content of a state folder.
 #[derive(Default)]
@@ -41,6 +43,20 @@ pub(crate) struct Stored {
 pub fn verify(folder: &Path) -> Result<(), Damage> {
     let accounts = Stored::read(folder)?.accounts.map(drop);
     accounts.ok_or_else(|| Flaw::Missing.of(&folder.join(ACCOUNTS)))
+}
+
+/// Checks that a start in a folder that the user has named would write over no file of theirs.
+///
+/// # Errors
+/// It would, or a file is damaged or missing.
+pub fn claim(folder: &Path) -> Result<(), StartError> {
+    if !folder.is_dir() {
+        return Ok(());
+    }
+    let Some(store) = Stored::read(folder)?.accounts else {
+        return Ok(FILES.iter().try_for_each(|it| claim::vacant(folder, it))?);
+    };
+    files::changed(folder, &store).map_or(Ok(()), |it| Err(StartError::Changed(it)))
 }
 
 impl Stored {
@@ -142,8 +158,7 @@ impl Lock {
     /// Creates the folder for its owner alone, and locks it.
     pub(crate) fn take(folder: &Path) -> Result<Self, StartError> {
         let failed = |error| StartError::State(folder.to_owned(), error);
-        let files = [ACCOUNTS, ZONES, NAMES, KERBEROS, RESOLVER];
-        let is_ours = |name: &str| files.iter().any(|it| name.starts_with(it));
+        let is_ours = |name: &str| FILES.contains(&claim::stored_name(name));
         durable::private::folder(folder, is_ours).map_err(failed)?;
         let lock = File::open(folder).map_err(failed)?;
         match lock.try_lock() {

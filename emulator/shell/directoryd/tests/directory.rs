@@ -322,3 +322,24 @@ fn faults_of_one_account_are_healed_by_time_and_by_order_whichever_came_first() 
     done(r#"{"heal":["all"]}"#);
     assert_eq!(account(), before);
 }
+
+#[test]
+fn a_folder_is_claimed_only_without_files_of_the_user_in_the_place_of_ours() {
+    for name in ["krb5.conf", "resolv.conf", "accounts.der.new"] {
+        let folder = tempfile::tempdir().unwrap();
+        fs::write(folder.path().join(name), "my work").unwrap();
+        let refusal = directoryd::claim(folder.path()).unwrap_err();
+        assert!(matches!(refusal, StartError::Foreign(it) if it.0.ends_with(name)));
+    }
+    let folder = tempfile::tempdir().unwrap();
+    fs::write(folder.path().join("krb5.conf.mine"), "my work").unwrap();
+    directoryd::claim(folder.path()).unwrap();
+    start(folder.path()).stop();
+    for path in ["krb5.conf", "resolv.conf"].map(|it| folder.path().join(it)) {
+        directoryd::claim(folder.path()).unwrap();
+        fs::write(&path, fs::read_to_string(&path).unwrap() + "# mine\n").unwrap();
+        let refusal = directoryd::claim(folder.path()).unwrap_err();
+        assert!(matches!(refusal, StartError::Changed(it) if it == path));
+        fs::remove_file(path).unwrap();
+    }
+}

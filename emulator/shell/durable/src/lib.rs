@@ -1,7 +1,9 @@
 //! Changes of files that survive a crash of this computer. Start reading at [`write()`].
 //!
-//! `seal` notices a damaged file (decision 0118), and `private` keeps other users out.
+//! `seal` notices a damaged file (decision 0118), `private` keeps other users out, and `claim`
+//! spares the user's files.
 
+pub mod claim;
 pub mod private;
 pub mod seal;
 

@@ -285,6 +285,7 @@ async fn a_file_put_before_a_failover_is_read_after_it_and_the_old_owner_writes_
         portals: Vec::new(),
         name: ARRAY.into(),
         state: state.path().into(),
+        has_prepared_disks: false,
         units: vec!["0=16MiB,thin".parse().unwrap()],
         chap: None,
         mutual_chap: None,

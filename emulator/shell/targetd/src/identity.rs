@@ -9,6 +9,8 @@ use std::fs;
 use std::io;
 use std::path::Path;
 
+use durable::seal::Seal;
+
 pub(crate) const FILE: &str = "identity";
 const VERSION: &str = "1";
 
@@ -19,6 +21,21 @@ pub(crate) fn is_used(folder: &Path) -> bool {
         let name = entry.file_name().to_string_lossy().into_owned();
         name == "lock" || name.starts_with("lun-")
     })
+}
+
+/// Returns whether a folder has this file from any release, even a damaged one with its seal.
+pub(crate) fn is_in(folder: &Path) -> bool {
+    let path = folder.join(FILE);
+    let has_form = |text: String| match text.split_whitespace().collect::<Vec<_>>()[..] {
+        [VERSION] => true,
+        [version, salt] => version.parse::<u8>().is_ok() && is_salt(salt),
+        _ => false,
+    };
+    matches!(Seal::of(&path), Ok(Some(_))) || fs::read_to_string(path).is_ok_and(has_form)
+}
+
+fn is_salt(text: &str) -> bool {
+    text.len() == 16 && text.bytes().all(|it| it.is_ascii_hexdigit())
 }
 
 /// Writes the file unless it exists. The caller holds the folder's lock.
@@ -35,7 +52,6 @@ pub(crate) fn create(folder: &Path, salt: Option<&[u8]>) -> io::Result<()> {
 /// Returns the folder's salt; empty for a folder of an earlier release.
 pub(crate) fn salt(folder: &Path) -> io::Result<String> {
     let text = fs::read_to_string(folder.join(FILE))?;
-    let is_salt = |text: &str| text.len() == 16 && text.bytes().all(|it| it.is_ascii_hexdigit());
     match text.split_whitespace().collect::<Vec<_>>()[..] {
         [VERSION] => Ok(String::new()),
         [VERSION, salt] if is_salt(salt) => Ok(salt.to_owned()),

@@ -15,6 +15,7 @@ mod input;
 mod options;
 mod portals;
 mod registry;
+mod served;
 mod server;
 mod shared;
 mod stored;

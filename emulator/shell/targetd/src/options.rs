@@ -21,6 +21,8 @@ pub struct Options {
     pub name: String,
     /// The folder for disks and reservations.
     pub state: PathBuf,
+    /// Whether the caller has made the disks in that folder, as a lab does.
+    pub has_prepared_disks: bool,
     /// The units.
     pub units: Vec<UnitOptions>,
     /// The CHAP credentials that initiators must present.

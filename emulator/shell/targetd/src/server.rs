@@ -3,6 +3,7 @@
 use std::fs;
 use std::io::{self, Read};
 use std::net::{SocketAddr, TcpListener, TcpStream};
+use std::os::unix::fs::OpenOptionsExt;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -10,6 +11,7 @@ use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
 use control::Control;
+use durable::claim::ForeignFile;
 use durable::seal::Damage;
 use loopback::{Gate, Protocol};
 use scsi::iscsi::login::Policy;
@@ -46,12 +48,27 @@ pub enum StartError {
     /// Another target uses the state folder.
     #[error("another target uses the state folder {0}: stop it, or give this one its own")]
     InUse(String),
+    /// The state folder has a file of the user's where the target would write.
+    #[error(transparent)]
+    Foreign(#[from] ForeignFile),
     /// A file in the state folder is damaged.
     #[error("{}. {}", .0, .0.way_out())]
     Damaged(Damage),
     /// The disk is gone to which the reservations in this file belong.
     #[error("{}. {}, or delete {} for an empty disk", .0, .0.way_out(), .1.display())]
     LostDisk(Damage, PathBuf),
+    /// The file that a unit names is gone, or its folder cannot tell that the unit is new.
+    #[error(
+        "{}, the image of LUN {lun}, is missing. Put it back or correct `file=`; for a blank disk, \
+         create it as an empty file",
+        image.display()
+    )]
+    LostImage {
+        /// The unit.
+        lun: u16,
+        /// The file.
+        image: PathBuf,
+    },
     /// A unit is given a smaller size than its disk has.
     #[error("LUN {lun} has {stored} bytes, and a smaller size would cut its data off")]
     Shrunk {
@@ -120,7 +137,7 @@ pub enum StartError {
 impl StartError {
     /// Returns whether the options themselves are invalid, rather than the environment at fault.
     pub fn is_usage(&self) -> bool {
-        matches!(self, Self::Size { .. } | Self::Config(_))
+        matches!(self, Self::Size { .. } | Self::Config(_) | Self::Foreign(_))
     }
 }
 
@@ -149,12 +166,18 @@ impl Server {
     /// # Errors
     /// When any of these steps fails; nothing runs then.
     pub fn start(options: &Options, listener: Listener) -> Result<Self, StartError> {
+        if fs::metadata(&options.state).is_ok_and(|it| !it.is_dir()) {
+            return Err(StartError::NoFolder(options.state.display().to_string()));
+        }
         let is_used = identity::is_used(&options.state);
+        let is_of_a_target = stored::is_of_a_target(options);
+        stored::claim(options, is_of_a_target)?;
         let lock = lock(options)?;
-        stored::verify(options)?;
+        stored::verify(options, is_of_a_target)?;
         let salt =
             |random: [u8; 17]| identity::create(&options.state, (!is_used).then_some(&random[..8]));
         let created = entropy().and_then(salt);
+        let created = created.and_then(|()| stored::list_own_disks(options, is_of_a_target));
         created.map_err(|error| state_error(options, error))?;
         let core = open(options)?;
         stored::seal(options).map_err(|error| state_error(options, error))?;
@@ -285,11 +308,12 @@ pub(crate) fn open(options: &Options) -> Result<Core, StartError> {
 /// Creates the state folder and locks it against other targets.
 fn lock(options: &Options) -> Result<fs::File, StartError> {
     let unusable = |error| state_error(options, error);
-    if fs::metadata(&options.state).is_ok_and(|it| !it.is_dir()) {
-        return Err(StartError::NoFolder(options.state.display().to_string()));
-    }
     durable::private::folder(&options.state, stored::is_ours).map_err(unusable)?;
-    let file = durable::private::create(&options.state.join("lock")).map_err(unusable)?;
+    let mut opening = fs::File::options();
+    opening.append(true).create(true).mode(0o600);
+    let file = opening
+        .open(options.state.join(stored::LOCK))
+        .map_err(unusable)?;
     match file.try_lock() {
         Ok(()) => Ok(file),
         Err(fs::TryLockError::WouldBlock) => {

@@ -127,7 +127,7 @@ impl Shared {
                         .map_err(|error| error.to_string())?;
                 }
             }
-            crate::stored::verify(&self.options).map_err(|error| error.to_string())?;
+            crate::stored::verify(&self.options, true).map_err(|error| error.to_string())?;
             let new = open(&self.options).map_err(|error| error.to_string())?;
             core.target = new.target;
             core.generation += 1;

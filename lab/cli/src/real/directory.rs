@@ -108,9 +108,10 @@ impl Directory {
             let _heard = stop.send(());
         })?;
         let listener = Arc::new(move |event: &Event| tell(format, event));
-        let server = match Server::start(&options, listener) {
-            Err(StartError::Name(why)) => {
-                output::error(&why);
+        let claimed = directoryd::claim(&options.state);
+        let server = match claimed.and_then(|()| Server::start(&options, listener)) {
+            Err(why @ (StartError::Name(_) | StartError::Foreign(_))) => {
+                output::error(&why.to_string());
                 return Ok(Exit::Usage);
             }
             other => other?,

@@ -57,6 +57,9 @@ pub(crate) struct TargetArgs {
     /// machine's monotonic clock
     #[arg(long)]
     log_reservations: bool,
+    /// Internal: the disks in the folder were made by the lab that starts this target
+    #[arg(long, hide = true)]
+    prepared_disks: bool,
 }
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
@@ -170,6 +173,7 @@ impl TargetArgs {
             state: self
                 .state
                 .ok_or("a target needs a folder: write --state DIR")?,
+            has_prepared_disks: self.prepared_disks,
             units: self.units,
             chap: self.chap,
             mutual_chap: self.mutual_chap,

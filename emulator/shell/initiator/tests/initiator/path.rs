@@ -37,6 +37,7 @@ impl Array {
             portals: Vec::new(),
             name: NAME.into(),
             state: state.path().into(),
+            has_prepared_disks: false,
             units: vec!["0=16MiB,thin".parse().expect("a unit")],
             chap: None,
             mutual_chap: None,

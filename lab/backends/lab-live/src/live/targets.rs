@@ -117,6 +117,7 @@ impl Lab<'_> {
             "--format".into(),
             "json".into(),
             "--log-reservations".into(),
+            "--prepared-disks".into(),
             "--iqn".into(),
             array.map(iqn).unwrap_or_default().into(),
             "--listen".into(),

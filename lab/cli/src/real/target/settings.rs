@@ -63,6 +63,7 @@ pub(super) fn read(path: &Path) -> anyhow::Result<Result<TargetArgs, String>> {
             control: None,
             format: None,
             log_reservations: false,
+            prepared_disks: false,
         },
     };
     for setting in std::mem::take(&mut settings.settings) {

@@ -97,3 +97,64 @@ fn flags_that_cannot_be_are_refused_with_what_to_write() {
         refused(&folder, arguments, code, &[part]);
     }
 }
+
+/// Starts a target with these LUNs in the folder `s`, and kills it when it is ready.
+fn serve_once(folder: &TempDir, luns: &[&str]) {
+    let mut process = target(folder.path());
+    process.args(["--listen", "127.0.0.1:0", "--state", "s"]);
+    process.args(luns.iter().flat_map(|it| ["--lun", it]));
+    let mut child = process.stderr(Stdio::piped()).spawn().unwrap();
+    let mut lines = BufReader::new(child.stderr.take().unwrap()).lines();
+    let is_ready = lines.any(|it| it.unwrap().starts_with("ready"));
+    child.kill().unwrap();
+    child.wait().unwrap();
+    assert!(is_ready, "{luns:?}");
+}
+
+#[test]
+fn a_file_of_the_user_in_the_state_folder_is_refused_and_stays() {
+    let arguments = ["--state", "s", "--lun", "0=1MiB", "--lun", "1=1MiB"];
+    for (name, is_used) in [
+        ("lock", false),
+        ("identity", false),
+        ("identity.new", false),
+        ("lun-0.disk", false),
+        ("lun-0.reservations", false),
+        ("lun-1.disk", true),
+    ] {
+        let folder = tempfile::tempdir().unwrap();
+        let state = folder.path().join("s");
+        std::fs::create_dir(&state).unwrap();
+        if is_used {
+            serve_once(&folder, &["0=1MiB"]);
+        }
+        std::fs::write(state.join(name), "my work").unwrap();
+        let files = state.read_dir().unwrap().count();
+        refused(&folder, &arguments, 64, &[name, "Move it away"]);
+        assert_eq!(std::fs::read(state.join(name)).unwrap(), b"my work");
+        assert_eq!(state.read_dir().unwrap().count(), files, "{name}");
+    }
+}
+
+#[test]
+fn an_image_that_has_gone_missing_is_not_replaced_by_a_blank_one() {
+    let folder = tempfile::tempdir().unwrap();
+    let (first, second) = ("0=1MiB,file=first.img", "1=1MiB,file=second.img");
+    serve_once(&folder, &[first]);
+    serve_once(&folder, &[first, second]);
+    let image = folder.path().join("second.img");
+    std::fs::remove_file(&image).unwrap();
+    let assert_refused = || {
+        let parts = ["second.img, the image of LUN 1, is missing", "empty file"];
+        refused(&folder, &["--state", "s", "--lun", second], 3, &parts);
+        assert!(!image.exists());
+    };
+    assert_refused();
+    // Earlier releases kept no list.
+    for name in ["s/lun-list", "s/lun-list.seal"] {
+        std::fs::remove_file(folder.path().join(name)).unwrap();
+    }
+    assert_refused();
+    std::fs::write(&image, "").unwrap();
+    serve_once(&folder, &[first, second]);
+}
