@@ -68,7 +68,7 @@ pub(crate) struct Cluster {
     /// The member that commands go through, as of the last poll.
     pub(crate) speaker: Option<String>,
     /// The name under which this operator holds the nodes' locks, and whether it does now.
-    /// [`Self::with_holder`] sets the name.
+    /// [`Self::hold_as`] sets the name.
     pub(crate) holder: String,
     pub(crate) is_locked: bool,
 }

@@ -19,22 +19,17 @@ use parking_lot::Mutex;
 use remote_sessions::transcript;
 
 use crate::broken;
-use crate::cluster::Cluster;
 use crate::environment::Clock;
-use crate::journal::{self, Journal};
 use crate::rehearsal::Forecast;
 use crate::subject::{OUT_OF_TIME, Real};
-use crate::survey::{self, Survey};
-use crate::undo::Guarded;
+use crate::survey::{Paused, Survey};
+use crate::undo::{CHANGES_STAND, Guarded};
 
 /// Exclusive access to the cluster, held by a case or by the signal handler.
 pub(crate) type Shared = Arc<Mutex<Guarded>>;
 
 /// The clusters that this process may have changed.
 static TAKEN: Mutex<Vec<Weak<Mutex<Guarded>>>> = Mutex::new(Vec::new());
-
-pub(crate) const CHANGES_STAND: &str =
-    "earlier changes stand; run `looksalive gc` with the same --subject or --cluster";
 
 /// Makes subjects of one real cluster.
 #[derive(Debug)]
@@ -62,7 +57,8 @@ impl Remote {
         timeout: Duration,
         progress: fn(&str),
     ) -> Result<Self, Refusal> {
-        let mut guarded = guard(file, progress)?;
+        let mut guarded = Guarded::open(file, progress).map_err(broken)?;
+        guarded.check_ledgers().map_err(broken)?;
         // Moving the user's roles back interrupts them, which nobody expects of this run.
         if guarded
             .journal
@@ -77,11 +73,8 @@ impl Remote {
         if !file.may.is_empty() && !guarded.take_back().map_err(broken)?.commands.is_empty() {
             progress("took back what an earlier run had left on the cluster");
         }
-        let survey = Arc::new(
-            survey::fit(&mut guarded.cluster, survey::Paused::Refused)
-                .map_err(broken)?
-                .timed(&mut guarded.cluster),
-        );
+        let survey = guarded.survey(Paused::Refused).map_err(broken)?;
+        let survey = Arc::new(survey.timed(&mut guarded.cluster));
         Ok(Self {
             clock: guarded.cluster.clock.clone(),
             shared: share(guarded),
@@ -207,14 +200,4 @@ fn share(guarded: Guarded) -> Shared {
     let shared = Arc::new(Mutex::new(guarded));
     TAKEN.lock().push(Arc::downgrade(&shared));
     shared
-}
-
-pub(crate) fn guard(file: &RealCluster, progress: fn(&str)) -> Result<Guarded, Refusal> {
-    let journal = Journal::open(file).inspect_err(|why| transcript::write("", "error", why));
-    let journal = journal.map_err(broken)?;
-    Ok(Guarded {
-        cluster: Cluster::new(file).with_holder(&journal::folder(file).unwrap_or_default()),
-        journal,
-        progress,
-    })
 }

@@ -51,9 +51,8 @@ fn holder(ledger: &Path) -> String {
 
 impl Cluster {
     /// Acts as the operator whose ledger is in this folder.
-    pub(crate) fn with_holder(mut self, ledger: &Path) -> Self {
+    pub(crate) fn hold_as(&mut self, ledger: &Path) {
         self.holder = holder(ledger);
-        self
     }
 
     /// Locks each node that answers, and returns why any other could not be locked.

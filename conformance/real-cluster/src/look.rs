@@ -13,6 +13,9 @@ pub type Records = [u64; 2];
 /// The configuration of a cluster, which does not change while a case runs.
 #[derive(Debug, Clone, Default, Deserialize)]
 pub(crate) struct Setup {
+    /// The UUID that the cluster was created with; empty if it has none.
+    #[serde(default)]
+    pub(crate) id: String,
     /// The BuildNumber of each node; empty if the cluster is not Windows.
     pub(crate) builds: Vec<u32>,
     /// The version of the node's software with its patch level, such as `build 20348.2966`.
@@ -90,7 +93,8 @@ pub(crate) struct Look {
     pub(crate) core: String,
     /// The adapters, each named after its network.
     pub(crate) adapters: Vec<Held<AdapterState>>,
-    /// The addresses in no network of their role's owner; only read if an address has failed.
+    /// The addresses in no network of their role's owner; only read if an address has failed, and
+    /// for roles that are partly online.
     pub(crate) foreign_addresses: Vec<String>,
     /// The replicas on this node, each named after its group; `by` has its role in SQL Server.
     pub(crate) replicas: Vec<Held<ReplicaHealth>>,
@@ -262,10 +266,17 @@ impl Look {
         all.any(|it| it.name == resource && it.by == role && it.state == State::Online)
     }
 
-    /// Returns whether a role is online, or at least these of its resources are.
+    /// Returns whether a role is online, or at least these of its resources are. An address for
+    /// another subnet is not needed if a further resource is online in its place.
     pub(crate) fn runs(&self, role: &str, resources: &[String]) -> bool {
+        let is_further =
+            |it: &Held| it.by == role && it.state == State::Online && !resources.contains(&it.name);
+        let is_replaced =
+            |name| self.foreign_addresses.contains(name) && self.resources.iter().any(is_further);
         self.group(role).is_some_and(|it| it.state == State::Online)
-            || resources.iter().all(|it| self.is_online(role, it))
+            || resources
+                .iter()
+                .all(|it| self.is_online(role, it) || is_replaced(it))
     }
 
     /// Returns what keeps Pacemaker from placing a role, each after a semicolon.
@@ -321,6 +332,20 @@ mod tests {
 
     use crate::dialect::Dialect;
     use crate::windows::Windows;
+
+    #[test]
+    fn a_partly_online_role_runs_in_another_subnet_only_with_an_address_there() {
+        for (west, runs) in [("Online", true), ("Offline", false)] {
+            let held = |name, state| json!({ "name": name, "by": "app", "state": state });
+            let status = json!({
+                "groups": [{ "name": "app", "by": "n2", "state": "PartialOnline" }],
+                "resources": [held("east", "Offline"), held("west", west), held("prog", "Online")],
+                "foreign_addresses": ["east"],
+            });
+            let look = Windows.look(&status.to_string()).unwrap();
+            assert_eq!(look.runs("app", &["east".into(), "prog".into()]), runs);
+        }
+    }
 
     #[test]
     fn a_failed_address_of_another_subnet_is_excused_only_if_its_role_runs() {

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use crate::cluster::Cluster;
 use crate::error::Error;
-use crate::journal::{self, Journal};
+use crate::journal::{self, Ledgers};
 use crate::lock;
 use crate::look::{Look, Node, Records, Setup};
 use crate::operation::{Member, Own};
@@ -61,7 +61,11 @@ pub fn diagnose(file: &RealCluster) -> (Vec<Finding>, Option<Survey>) {
 }
 
 fn examine_within(file: &RealCluster, time: Option<Duration>) -> (Vec<Finding>, Option<Survey>) {
-    let mut cluster = Cluster::new(file).with_holder(&journal::folder(file).unwrap_or_default());
+    let mut cluster = Cluster::new(file);
+    let root = journal::root();
+    if let Ok(root) = &root {
+        cluster.hold_as(&journal::usual_folder(root, file));
+    }
     cluster.deadline = time.map(|it| cluster.clock.now() + it);
     let (mut findings, survey) = take(&mut cluster, Paused::Refused);
     let mut survey = survey.map(|it| it.timed(&mut cluster));
@@ -72,18 +76,20 @@ fn examine_within(file: &RealCluster, time: Option<Duration>) -> (Vec<Finding>, 
         findings.push(Finding::new("the states of all roles", Some(why), remedy));
     }
     findings.extend(survey.iter().flat_map(Survey::for_faults));
-    let owed = Journal::open(file).and_then(|it| it.owed().map_err(|why| why.to_string()));
-    let missing = match owed {
-        Ok(owed) => owed
-            .first()
-            .map(|_| "a run has left changes behind".to_owned()),
-        Err(why) => Some(why),
-    };
-    let remedy =
-        "`looksalive gc` with the same --subject or --cluster, once no run has the cluster";
+    let ledgers = root.and_then(|it| journal::find(&it, &mut cluster));
+    let missing = ledgers.and_then(|it| check_empty(&it)).err();
+    let remedy = "`looksalive gc` for this cluster, once no run has it";
     findings.push(Finding::new("an empty ledger", missing, remedy));
     record(&findings);
     (findings, survey)
+}
+
+fn check_empty(ledgers: &Ledgers) -> Result<(), String> {
+    let owed = ledgers.newest.owed().map_err(|why| why.to_string())?;
+    if !owed.is_empty() || !ledgers.older.is_empty() {
+        return Err("a run has left changes behind".to_owned());
+    }
+    ledgers.newest.loss().map_or(Ok(()), Err)
 }
 
 /// Returns the survey, or an error if a prerequisite of all cases is missing.

@@ -8,6 +8,7 @@ mod nodes;
 mod roles;
 mod supervisor;
 
+use std::collections::VecDeque;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,11 +20,12 @@ use crate::cluster::Cluster;
 use crate::environment::Environment;
 use crate::error::Error;
 use crate::guard;
-use crate::journal::Journal;
+use crate::journal::{self, Identity, Journal};
 use crate::operation::{Files, Member, RemoteOperation};
 use crate::roles::FailedOn;
 use crate::services::Services;
 use crate::spare::SpareCommand;
+use crate::survey::{self, Paused, Survey};
 use roles::Restoration;
 pub(crate) use supervisor::{Supervisor, TICK};
 
@@ -32,6 +34,9 @@ const UNDO_MAX: Duration = Duration::from_secs(600);
 /// How long a move or a drain may take.
 pub(crate) const MOVE_MAX: Duration = Duration::from_secs(3_600);
 const AGAIN: Duration = Duration::from_secs(1);
+
+pub(crate) const CHANGES_STAND: &str =
+    "earlier changes stand; run `looksalive gc` for this cluster";
 
 /// What a rollback has done, or would do.
 #[derive(Debug, Clone, Default)]
@@ -50,26 +55,90 @@ pub struct Rollback {
     pub services: Option<Services>,
 }
 
+impl Rollback {
+    /// Adds the rollback of a further ledger.
+    pub(crate) fn append(&mut self, later: Self) {
+        self.commands.extend(later.commands);
+        self.left_alone.extend(later.left_alone);
+        self.not_restored.extend(later.not_restored);
+        self.warnings.extend(later.warnings);
+        self.incomplete = later.incomplete.or(self.incomplete.take());
+        self.services = later.services.or(self.services.take());
+    }
+}
+
 /// A cluster that is changed only through its ledger.
 #[derive(Debug)]
 pub(crate) struct Guarded {
     pub(crate) cluster: Cluster,
     pub(crate) journal: Journal,
+    /// The further ledgers of the cluster, which only `gc` rolls back.
+    others: VecDeque<Journal>,
+    /// A sentence for each ledger that may be of this cluster or of another.
+    pub(crate) doubts: Vec<String>,
     pub(crate) progress: fn(&str),
 }
 
 impl Guarded {
-    /// Takes a cluster in any environment, with its ledger in `folder`, and reports no progress.
+    /// Takes a cluster with the ledgers that this account has for it.
+    pub(crate) fn open(file: &RealCluster, progress: fn(&str)) -> Result<Self, String> {
+        journal::root()
+            .and_then(|root| Self::of(Cluster::new(file), &root, progress))
+            .inspect_err(|why| transcript::write("", "error", why))
+    }
+
+    /// Takes a cluster in any environment, with ledgers below `root`, and reports no progress.
     pub(crate) fn within(
         file: &RealCluster,
         environment: Arc<dyn Environment>,
-        folder: &Path,
+        root: &Path,
     ) -> Result<Self, String> {
+        Self::of(Cluster::within(file, environment), root, |_| {})
+    }
+
+    fn of(mut cluster: Cluster, root: &Path, progress: fn(&str)) -> Result<Self, String> {
+        let ledgers = journal::find(root, &mut cluster)?;
+        cluster.hold_as(ledgers.newest.folder());
         Ok(Self {
-            cluster: Cluster::within(file, environment).with_holder(folder),
-            journal: Journal::at(folder).map_err(|why| why.to_string())?,
-            progress: |_| {},
+            cluster,
+            journal: ledgers.newest,
+            others: ledgers.older,
+            doubts: ledgers.doubts,
+            progress,
         })
+    }
+
+    /// Returns all ledgers of the cluster, beginning with the current one.
+    pub(crate) fn journals(&self) -> impl Iterator<Item = &Journal> {
+        [&self.journal].into_iter().chain(&self.others)
+    }
+
+    /// Makes the next ledger the current one; the first follows the last.
+    pub(crate) fn turn_to_next_ledger(&mut self) {
+        if let Some(next) = self.others.pop_front() {
+            self.cluster.hold_as(next.folder());
+            let current = std::mem::replace(&mut self.journal, next);
+            self.others.push_back(current);
+        }
+    }
+
+    /// Checks that no ledger is cut, and that there is at most one.
+    pub(crate) fn check_ledgers(&self) -> Result<(), String> {
+        match self.others.is_empty() && self.journal.loss().is_none() {
+            true => Ok(()),
+            false => Err(CHANGES_STAND.to_owned()),
+        }
+    }
+
+    /// Surveys the cluster for a run, whose ledger then has the cluster's identity.
+    pub(crate) fn survey(&mut self, paused: Paused) -> Result<Survey, String> {
+        let survey = survey::fit(&mut self.cluster, paused)?;
+        let dedicated = self.journal.dedicate(Identity::of(&survey));
+        dedicated.map_err(|why| self.of_ledger(&why))?;
+        for doubt in &self.doubts {
+            (self.progress)(&format!("warning: {doubt}"));
+        }
+        Ok(survey)
     }
 
     /// Writes the rollback of a batch of operations to the ledger, and then runs the batch.
@@ -191,8 +260,7 @@ pub(crate) fn roll_back(supervisor: &mut dyn Supervisor) -> Rollback {
             .err()
             .map(|why| guarded.of_ledger(&why).into()),
         false => Some(format!(
-            "the rollback is incomplete: {}; `looksalive gc` with the same --subject or --cluster \
-             continues with {}",
+            "the rollback is incomplete: {}; `looksalive gc` for this cluster continues with {}",
             problems.join("; "),
             guarded.journal.path.display()
         )),

@@ -9,6 +9,7 @@ mod cases;
 mod clients;
 mod cluster;
 mod designs;
+mod ledgers;
 mod operators;
 mod records;
 mod rollbacks;

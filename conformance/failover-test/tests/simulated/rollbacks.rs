@@ -135,7 +135,8 @@ fn gc_asks_about_all_roles_if_its_ledger_does_not_list_them() {
     let last_line = |surprises: &[Scheduled]| {
         let (trial, folder) = (web(&[], &[]), tempfile::tempdir().unwrap());
         let ledger = r#"[{"failed":{"role":"web","node":"n2"}}]"#;
-        std::fs::write(folder.path().join("ledger.ndjson"), ledger).unwrap();
+        std::fs::create_dir(folder.path().join("clu1-n1")).unwrap();
+        std::fs::write(folder.path().join("clu1-n1/ledger.ndjson"), ledger).unwrap();
         trial.cluster.0.lock().schedule(surprises);
         trial.cluster.0.lock().idle(seconds(5));
         let leftovers = Leftovers::within(&trial.subject_file(), trial.cluster, folder.path());

@@ -22,12 +22,15 @@ pub(crate) fn role_name(world: &dyn Backend, id: GroupId) -> String {
     )
 }
 
+pub(crate) const CLUSTER_ID: &str = "5d1c0b1e-7a52-4c0e-9b1f-3e6a8d2c4f70";
+
 pub(crate) fn setup(world: &dyn Backend, holder: &str) -> Value {
     let adapter = |id: NodeId| {
         let address = world.plan.member(id).unwrap().machine.adapters[0].1;
         json!({ "node": world.plan.names.of_node(id), "address": address.to_string() })
     };
     json!({
+        "id": CLUSTER_ID,
         "holder": holder,
         "builds": [20_348],
         "networks": [Vec::from_iter(world.plan.all().iter().map(adapter))],

@@ -219,7 +219,7 @@ impl Trial {
             before,
             after: states(state.world()),
             has_firewall_rules: !state.firewalls.is_open(),
-            has_ledger: folder.path().join("ledger.ndjson").exists(),
+            has_ledger: !ledgers(folder.path()).is_empty(),
         }
     }
 }
@@ -277,4 +277,11 @@ impl Outcome {
             self.after
         )
     }
+}
+
+/// Returns the ledgers below a folder.
+pub(crate) fn ledgers(root: &Path) -> Vec<std::path::PathBuf> {
+    let folders = std::fs::read_dir(root).unwrap();
+    let files = folders.map(|it| it.unwrap().path().join("ledger.ndjson"));
+    files.filter(|it| it.exists()).collect()
 }

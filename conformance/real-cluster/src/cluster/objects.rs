@@ -1,9 +1,10 @@
-//! Single polls for all of the user's objects, before and after a failover test.
+//! Single polls for all of the user's objects and the configuration, before and after a test.
 
 use super::{Cluster, Looks, QUICK_MAX, no_member};
+use crate::dialect;
 use crate::environment::Request;
 use crate::error::Error;
-use crate::look::{Look, Records};
+use crate::look::{Look, Records, Setup};
 use crate::polls::POLL_MAX;
 
 /// Records that no log reaches, after which there is no event.
@@ -15,6 +16,13 @@ impl Cluster {
         let alias = self.speaker.clone().ok_or_else(no_member)?;
         let mut looks = self.roles_of(vec![alias], false).into_values();
         looks.next().ok_or_else(no_member)?
+    }
+
+    /// Asks one member for the cluster's configuration.
+    pub(crate) fn setup_of(&mut self, alias: &str) -> Result<Setup, Error> {
+        let answer = Error::check(self.ask(alias, Request::Setup, POLL_MAX)?)?;
+        let setup = dialect::of(&self.file).setup(&answer);
+        setup.map_err(Error::Hindered)
     }
 
     /// Polls any member, and outlasts a short loss of contact.

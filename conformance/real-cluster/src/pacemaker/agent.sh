@@ -53,6 +53,7 @@ setup() {
             address=$(getent ahosts "$host" | sed 's/ .*//; q')
             echo "<adapter ring='$ring' node='${node:-$host}' address='${address:-$host}'/>"
         done
+    echo "$keys" | sed -n "s/^totem\.cluster_uuid .*= \([0-9A-Za-z-]*\)\$/<uuid is='\1'\/>/p"
     if echo "$keys" | grep -q '^quorum\.device\.model'; then echo '<device/>'; fi
     echo "$keys" | sed -n 's/^nodelist\.node\.\([0-9]*\)\.quorum_votes .*= /\1 /p' |
         while read -r place votes; do

@@ -25,7 +25,9 @@ pub(super) fn setup(text: &str) -> Result<Setup, String> {
     }
     let votes = elements.iter().filter(|it| it.path == "votes");
     let versions = elements.iter().filter(|it| it.path == "version");
+    let uuids = elements.iter().filter(|it| it.path == "uuid");
     Ok(Setup {
+        id: uuids.map(|it| it.text("is")).collect(),
         version: Vec::from_iter(versions.map(|it| it.text("is"))).join(" with "),
         holder: elements
             .iter()

@@ -37,10 +37,9 @@ use remote_sessions::connect_timeout;
 
 use crate::cluster::Cluster;
 use crate::environment::{Environment, Request};
-use crate::factory;
 use crate::look::Look;
-use crate::survey::{self, Survey};
-use crate::undo::Guarded;
+use crate::survey::{Paused, Survey};
+use crate::undo::{CHANGES_STAND, Guarded};
 
 pub use binding::Binding;
 pub use ending::Trace;
@@ -65,26 +64,27 @@ impl Connection {
     /// # Errors
     /// A node is no member, another run has the cluster, or a killed run has left changes.
     pub fn open(file: &RealCluster, progress: fn(&str)) -> Result<Self, String> {
-        Self::of(factory::guard(file, progress).map_err(|why| why.to_string())?)
+        Self::of(Guarded::open(file, progress)?)
     }
 
-    /// Connects like [`Self::open`] in any environment, with the ledger in `folder`.
+    /// Connects like [`Self::open`] in any environment, with the ledgers below `root`.
     ///
     /// # Errors
     /// As for [`Self::open`].
     pub fn within(
         file: &RealCluster,
         environment: Arc<dyn Environment>,
-        folder: &Path,
+        root: &Path,
     ) -> Result<Self, String> {
-        Self::of(Guarded::within(file, environment, folder)?)
+        Self::of(Guarded::within(file, environment, root)?)
     }
 
     fn of(mut guarded: Guarded) -> Result<Self, String> {
+        guarded.check_ledgers()?;
         if !guarded.owed()?.is_empty() {
-            return Err(factory::CHANGES_STAND.to_owned());
+            return Err(CHANGES_STAND.to_owned());
         }
-        let mut survey = survey::fit(&mut guarded.cluster, survey::Paused::Accepted)?;
+        let mut survey = guarded.survey(Paused::Accepted)?;
         survey.read_roles(&mut guarded.cluster)?;
         let found = survey.reports.values().next();
         Ok(Self {

@@ -74,6 +74,7 @@ function Get-Setup([int]$LockSeconds) {
     $system = Get-ItemProperty 'HKLM:\SOFTWARE\Microsoft\Windows NT\CurrentVersion' -ErrorAction Ignore
     ConvertTo-Json -Compress -Depth 5 @{
         version = "$(if ($system.UBR) { "build $($system.CurrentBuildNumber).$($system.UBR)" })"
+        id = "$($cluster.Id)"
         holder = "$(Get-LockHolder $LockSeconds)"
         votes = $votes
         settings = $settings

@@ -11,12 +11,20 @@ function Get-RoleResource([string]$Role, [string]$Name) {
     throw "$Role has no resource $Name."
 }
 
-# The addresses that are in no network of their role's owner. They only matter if one has failed.
-function Get-ForeignAddress($Resources, $Adapters) {
-    $addresses = @($Resources | Where-Object { $_.ResourceType.Name -eq 'IP Address' -and "$($_.State)" -ne 'Online' })
-    if (-not ($addresses | Where-Object { "$($_.State)" -eq 'Failed' })) { return }
+function Get-AddressNetwork($Address) { "$(($Address | Get-ClusterParameter | Where-Object Name -eq Network).Value)" }
+
+function Test-Address($Resource) { $Resource.ResourceType.Name -in 'IP Address', 'IPv6 Address' }
+
+# The addresses that are in no network of their role's owner. They only matter if one has failed, or
+# in a role that is partly online.
+function Get-ForeignAddress($Groups, $Resources, $Adapters) {
+    $addresses = @($Resources | Where-Object { (Test-Address $_) -and "$($_.State)" -ne 'Online' })
+    if (-not ($addresses | Where-Object { "$($_.State)" -eq 'Failed' })) {
+        $partial = @($Groups | Where-Object { "$($_.State)" -eq 'PartialOnline' } | ForEach-Object { $_.Name })
+        $addresses = @($addresses | Where-Object { $_.OwnerGroup.Name -in $partial })
+    }
     foreach ($it in $addresses) {
-        $network = "$(($it | Get-ClusterParameter | Where-Object Name -eq Network).Value)"
+        $network = Get-AddressNetwork $it
         $own = $Adapters | Where-Object { $_.name -eq $network -and $_.by -eq $it.OwnerNode.Name }
         if ($network -and -not $own) { $it.Name }
     }
@@ -34,7 +42,7 @@ function Get-RoleState {
         groups = @(foreach ($it in $groups + @(Get-ClusterSharedVolume)) { Get-Held $it $it.OwnerNode })
         resources = @(foreach ($it in $resources) { Get-Held $it $it.OwnerGroup })
         adapters = $adapters
-        foreign_addresses = @(Get-ForeignAddress $resources $adapters)
+        foreign_addresses = @(Get-ForeignAddress $groups $resources $adapters)
         replicas = $replicas
         denied = @(foreach ($it in $replicas) { if ($it.is_denied) { $it.name } })
         sql_error = "$($Known.SqlError)"
@@ -143,15 +151,49 @@ function Switch-Replica([string]$Group, [string]$Statement) {
     Invoke-Sql $replica.server $Statement 600
 }
 
+# The nodes that have an adapter in the network of an address.
+function Get-AddressNode($Address) {
+    $network = Get-AddressNetwork $Address
+    Get-ClusterNetworkInterface | Where-Object { "$($_.Network)" -eq $network } | ForEach-Object { "$($_.Node)" }
+}
+
+# The addresses of a role for other subnets: no node could have had them online beside $Online.
+function Get-AlternateAddress([string]$Name, [string[]]$Online) {
+    if (-not $Online) { return }
+    $addresses = @(Get-Role $Name | Get-ClusterResource | Where-Object { Test-Address $_ })
+    $used = @($addresses | Where-Object Name -in $Online)
+    if (-not $used -or $used.Count -eq $addresses.Count) { return }
+    $homes = @(Get-AddressNode $used[0])
+    foreach ($it in $used) { $homes = @(Get-AddressNode $it | Where-Object { $_ -in $homes }) }
+    foreach ($it in $addresses | Where-Object Name -notin $Online) {
+        if (-not (Get-AddressNode $it | Where-Object { $_ -in $homes })) { $it.Name }
+    }
+}
+
+# Starts a role of which the resources $Online ran. The cluster chooses the addresses for its subnet.
+# Starting the whole role would also start what somebody had stopped, so such a role starts in parts.
+function Start-Role([string]$Name, [string[]]$Online, [string[]]$Alternates) {
+    if (-not ($Online | Where-Object { "$((Get-RoleResource $Name $_).State)" -ne 'Online' })) { return }
+    $role, $wanted = (Get-Role $Name), ($Online + $Alternates)
+    $stopped = @($role | Get-ClusterResource | Where-Object { "$($_.State)" -ne 'Online' })
+    if (-not ($stopped | Where-Object Name -notin $wanted)) { return $role | Start-ClusterGroup }
+    $failure = $null
+    foreach ($it in $stopped | Where-Object Name -in $wanted | Sort-Object { -not (Test-Address $_) }) {
+        if ($Alternates -and (Test-Address $it) -and $role.OwnerNode.Name -notin @(Get-AddressNode $it)) { continue }
+        try { $it | Start-ClusterResource } catch { if (-not $failure) { $failure = $_ } }
+    }
+    if ($failure) { throw $failure }
+}
+
 # A role that cannot return to its owner is still started where it is.
 function Restore-Role([string]$Name, [string]$Owner, [scriptblock]$Move, [string[]]$Online, [string[]]$Offline) {
     while ("$((Get-Role $Name).State)" -match 'Pending') { Start-Sleep -Milliseconds 500 }
-    try { if ((Get-Role $Name).OwnerNode.Name -ne $Owner) { & $Move } } finally {
-        $Online | ForEach-Object { Get-RoleResource $Name $_ } | Where-Object State -ne Online | Start-ClusterResource
-    }
+    $alternates = @(Get-AlternateAddress $Name $Online)
+    try { if ((Get-Role $Name).OwnerNode.Name -ne $Owner) { & $Move } } finally { Start-Role $Name $Online $alternates }
     $now = (Get-Role $Name).OwnerNode.Name
     if ($now -ne $Owner) { throw "$Name is on $now, and not on $Owner." }
-    $Offline | ForEach-Object { Get-RoleResource $Name $_ } | Where-Object State -eq Online | Stop-ClusterResource
+    $Offline | Where-Object { $_ -notin $alternates } | ForEach-Object { Get-RoleResource $Name $_ } |
+        Where-Object State -eq Online | Stop-ClusterResource
 }
 
 # An error, or False as the last value, counts as exit code 1.

@@ -22,16 +22,24 @@ pub(super) fn run(
 ) -> anyhow::Result<Exit> {
     let mut leftovers = Leftovers::open(cluster, output::error).map_err(Error::msg)?;
     let age = leftovers.age();
+    let doubts = leftovers.doubts();
+    doubts.iter().for_each(|it| output::error(it));
     let asks = !is_agreed && age.is_some() && io::stdin().is_terminal();
     if is_dry_run || asks {
         let preview = leftovers.preview().map_err(Error::msg)?;
-        let text = describe(age, "would roll back, each where it is needed", &preview);
+        let text = describe(
+            age,
+            &doubts,
+            "would roll back, each where it is needed",
+            &preview,
+        );
         if is_dry_run {
             let document = json!({
                 "age_s": age.map(|it| it.as_secs()),
                 "would_take_back": preview.commands,
                 "left_alone": preview.left_alone,
                 "services": preview.services,
+                "doubts": doubts,
             });
             print(format, document, &text)?;
             return Ok(Exit::Good);
@@ -46,7 +54,7 @@ pub(super) fn run(
         None => "rolled back, each where it was needed",
         Some(_) => "tried, each where it was needed",
     };
-    let text = describe(age, heading, &done);
+    let text = describe(age, &doubts, heading, &done);
     let document = json!({
         "age_s": age.map(|it| it.as_secs()),
         "taken_back": done.commands,
@@ -55,6 +63,7 @@ pub(super) fn run(
         "warnings": done.warnings,
         "incomplete": done.incomplete,
         "services": done.services,
+        "doubts": doubts,
     });
     if let (Some(why), None) = (&done.incomplete, &done.services) {
         bail!("{why}");
@@ -62,7 +71,7 @@ pub(super) fn run(
     done.incomplete.iter().for_each(|it| output::error(it));
     print(format, document, &text)?;
     Ok(match done.services {
-        _ if done.incomplete.is_some() => Exit::NotBuilt,
+        _ if done.incomplete.is_some() || !doubts.is_empty() => Exit::NotBuilt,
         // Whoever has stopped a role since the test knows that it is down.
         Some(Services::Down { .. }) if done.left_alone.is_empty() => Exit::Failed,
         Some(Services::Unknown { .. }) => Exit::Inconclusive,
@@ -79,18 +88,28 @@ fn agrees(preview: &str) -> io::Result<bool> {
     Ok(["y", "yes"].contains(&answer.trim().to_lowercase().as_str()))
 }
 
-fn describe(age: Option<Duration>, heading: &str, rollback: &Rollback) -> String {
+fn describe(
+    age: Option<Duration>,
+    doubts: &[String],
+    heading: &str,
+    rollback: &Rollback,
+) -> String {
     let Rollback {
         commands,
         left_alone,
         services,
         ..
     } = rollback;
-    let Some(age) = age.filter(|_| !commands.is_empty() || services.is_some()) else {
-        return "nothing was left behind by this account on this machine\n\
-                only another operator's own `gc` rolls their test back; `looksalive doctor` shows \
-                whether one holds the cluster's lock\n"
-            .to_owned();
+    let Some(age) = age else {
+        let text = match doubts {
+            [] => {
+                "nothing was left behind by this account on this machine\n\
+                   only another operator's own `gc` rolls their test back; `looksalive doctor` \
+                   shows whether one holds the cluster's lock\n"
+            }
+            _ => "no ledger is known to be of this cluster, but changes may stand\n",
+        };
+        return text.to_owned();
     };
     let minutes = age.as_secs() / 60;
     let mut text = format!(
@@ -107,6 +126,9 @@ fn describe(age: Option<Duration>, heading: &str, rollback: &Rollback) -> String
         if !lines.is_empty() {
             text += &format!("{heading}:\n    {}\n", lines.join("\n    "));
         }
+    }
+    if commands.is_empty() && rollback.incomplete.is_none() {
+        text += "no command is due\n";
     }
     text.extend(services.iter().map(|it| format!("{it}\n")));
     text
