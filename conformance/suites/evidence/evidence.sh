@@ -32,7 +32,9 @@ lab: 6
 name: one
 networks: { lan: { subnet: 10.94.1.0/24 } }
 nodes: { n1: { networks: [lan] } }
-cluster: { name: CLU, roles: { app: { resources: { ip: { type: IP Address, address: 10.94.1.101 } } } } }
+cluster:
+  name: CLU
+  roles: { app: { resources: { ip: { type: IP Address, address: 10.94.1.101 } } } }
 report: { formats: [bundle, tap, html] }
 scenario:
   - expect: { role: app, is: online }

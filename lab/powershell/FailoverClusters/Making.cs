@@ -24,6 +24,8 @@ static class Program
     {
         var (code, _, errors) = Start(new[] { "pwsh", "--save", path }, bytes);
         if (code != 0) { throw new ClusterCmdletException(errors); }
+        // It says where an earlier log has gone.
+        Console.Error.Write(errors);
     }
 
     /// As Run, with more environment variables and whatever its exit code.

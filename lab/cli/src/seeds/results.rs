@@ -109,6 +109,12 @@ impl Journal {
         fs::create_dir_all(folder)
             .with_context(|| format!("cannot make the folder {}", folder.display()))?;
         let path = folder.join(name(shard));
+        // The file of a whole suite is a part of its report, which takes the place of any other.
+        let is_report = shard == WHOLE && work.is_conformance();
+        let is_unrelated = |it: Record<Value>| it.complete && !it.work.is_conformance();
+        if is_report && path.exists() && read(&path).map_or(true, is_unrelated) {
+            Folder(folder).set_aside(&name(shard))?;
+        }
         let mut earlier = None;
         if path.exists() {
             let before: Record<Value> = read(&path)?;
@@ -117,10 +123,8 @@ impl Journal {
             let is_same = before.work.command == work.command
                 && before.work.program == work.program
                 && before.shard == shard;
-            // That of a whole suite is only a part of its report, which any other run replaces.
-            let is_of_report = before.complete && shard == WHOLE && before.work.is_conformance();
             ensure!(
-                is_same || is_of_report,
+                is_same || is_report && before.complete,
                 "{shown} is of another run or of another build of looksalive; take another folder"
             );
             if before.complete {

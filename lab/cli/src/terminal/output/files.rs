@@ -218,13 +218,19 @@ impl Folder<'_> {
         Ok(file)
     }
 
+    /// Moves a file or folder out of the way, whatever it is.
+    pub(crate) fn set_aside(self, name: &str) -> anyhow::Result<()> {
+        set_aside(&[self.0.join(name)])?;
+        origin::forget_removed(self.0).with_context(|| cannot_write(&self.0.join(LIST)))
+    }
+
     /// Creates an empty folder for evidence that other code writes. An earlier one is set aside.
     pub(crate) fn subfolder(self, name: &str) -> anyhow::Result<PathBuf> {
         self.create()?;
         let path = self.0.join(name);
         let create = || {
             if path.symlink_metadata().is_ok() {
-                set_aside(std::slice::from_ref(&path))?;
+                self.set_aside(name)?;
             }
             origin::declare_growing(&path, Kind::Report(Origin::Evidence))?;
             anyhow::Ok(fs::create_dir(&path)?)

@@ -151,13 +151,13 @@ fn the_unedited_reports_of_labs_are_deleted() {
         "audit one --report out --html out/audit.html",
         SUITE,
         "conformance run QRM-4 --release 2022 --report out",
-        "swarm --seeds 1 --for 1m --report out",
+        "swarm --seeds 1 --for 1m --report seeds",
     ] {
         for _ in 0..2 {
             assert!(desk.run(line).status.code() <= Some(1), "{line}");
         }
     }
-    assert!(!desk.path("out/earlier").exists());
+    assert!(!desk.path("out/earlier").exists() && !desk.path("seeds/earlier").exists());
 }
 
 #[test]
@@ -171,6 +171,16 @@ fn the_report_on_a_real_cluster_is_kept_by_whatever_takes_its_place() {
     desk.is_set_aside(0, "run one --html page", "page");
     desk.ends_in(0, "why logs --html why.html");
     desk.is_set_aside(0, "import listing --force -o why.html", "why.html");
+}
+
+#[test]
+fn a_suite_keeps_the_results_of_a_swarm_and_edited_ones() {
+    let desk = Desk::new();
+    let results = "out/shard-1-of-1.json";
+    desk.ends_in(0, "swarm --seeds 1 --for 1m --report out");
+    desk.is_set_aside(0, SUITE, results);
+    desk.write(results, "my notes\n");
+    desk.is_set_aside(0, SUITE, results);
 }
 
 #[test]
