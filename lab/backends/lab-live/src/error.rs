@@ -35,6 +35,25 @@ pub enum LabError {
     /// A file of a snapshot is damaged.
     #[error("{}, so nothing was restored. {}, or restore another snapshot", .0, .0.repair())]
     DamagedSnapshot(Damage),
+    /// Parts that hold data of a kept lab are missing or cut off.
+    #[error(
+        "{lab} has lost data:\n  {}\nPut it back from a copy, or `looksalive restore` a snapshot. \
+         To go on without it, run `looksalive start {lab} --accept-loss`",
+        losses.join("\n  ")
+    )]
+    Lost {
+        /// The lab's name.
+        lab: String,
+        /// A phrase for each part.
+        losses: Vec<String>,
+    },
+    /// Parts of a snapshot are missing or cut off; a phrase each.
+    #[error(
+        "the snapshot has lost data, so nothing was restored:\n  {}\nPut it back from a copy, or \
+         restore another snapshot",
+        .0.join("\n  ")
+    )]
+    LostFromSnapshot(Vec<String>),
     /// Another command has the lock of a kept lab.
     #[error(
         "another command is stopping, starting, updating, saving or restoring this lab; \

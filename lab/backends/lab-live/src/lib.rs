@@ -36,6 +36,7 @@ mod local;
 mod machine;
 mod mounts;
 mod nic_start;
+mod overlays;
 pub mod parity;
 mod part_logs;
 mod ports;

@@ -13,19 +13,20 @@ use std::process::{Child, Command, Stdio};
 use lab_file::model::Boot;
 use rhs::launch::Launch;
 use rhs::launch::mounts::View;
-use rhs::launch::overlay::Overlays;
+use rhs::launch::overlay::{self, Overlays};
 use rustix::process::Signal;
 
 use crate::binds::Bind;
 use crate::holder::Holder;
+use crate::kept::Record;
 use crate::ledger::{Ledger, LedgerEntry};
 use crate::machine::{Activity, Machine, Machines, Part, Reach};
-
+use crate::overlays::Store;
 use crate::programs::Programs;
 use crate::wanted::Wanted;
 use crate::{LabError, LabFolder, cgroup, mounts, shared_memory};
 
-/// The directory of the lab's folder in which each machine sees the changes of its overlays.
+/// The directory in which each machine of a lab that is not kept sees the changes of its overlays.
 const CHANGES: &str = "changes";
 
 /// Machines that are processes.
@@ -40,6 +41,8 @@ pub(crate) struct Local {
     /// Whether the lab tests an application's data. If so, what a machine writes outside its
     /// clustered disks is private to that machine.
     pub(crate) has_data: bool,
+    /// Whether the overlays outlast the lab's daemon.
+    pub(crate) is_kept: bool,
 }
 
 impl Local {
@@ -48,8 +51,17 @@ impl Local {
         lab: &LabFolder,
         wanted: &Wanted,
         cgroup: Option<&Path>,
-    ) -> Result<Box<dyn Machine>, LabError> {
-        let holder = self.holder(lab, wanted)?;
+        store: Option<Store>,
+    ) -> Result<Processes, LabError> {
+        let is_private = store.is_some() || self.needs_overlays(wanted);
+        let overlays = is_private.then(|| Overlays {
+            changes: store
+                .as_ref()
+                .map_or_else(|| lab.path().join(CHANGES), Store::changes),
+            is_lasting: store.is_some(),
+            shared: lab.path().to_owned(),
+        });
+        let holder = self.holder(lab, wanted, overlays.clone())?;
         let launch = Launch {
             network: self.has_adapters.then(|| lab.namespace(&wanted.name)),
             holder: holder.as_ref().map(Holder::process),
@@ -57,7 +69,7 @@ impl Local {
             ..wanted.launch.clone()
         };
         wanted.install(lab, &launch)?;
-        Ok(Box::new(Processes {
+        Ok(Processes {
             name: wanted.name.clone(),
             program: self.program.clone(),
 
@@ -68,8 +80,18 @@ impl Local {
                 has_boot: wanted.software.boot != Boot::default(),
             },
             holder,
-            changes: lab.path().join(CHANGES),
-        }))
+            overlays,
+            store,
+        })
+    }
+
+    fn needs_holder(&self, wanted: &Wanted) -> bool {
+        wanted.station().is_some() && (!wanted.binds.is_empty() || self.has_adapters)
+    }
+
+    fn needs_overlays(&self, wanted: &Wanted) -> bool {
+        // Only for root: a user namespace may not overlay a directory that has mounts below it.
+        self.has_data && mounts::is_root() && self.needs_holder(wanted)
     }
 
     fn binds(&self, lab: &LabFolder, wanted: &Wanted) -> Result<Vec<Bind>, LabError> {
@@ -97,23 +119,25 @@ impl Local {
 
     /// Starts the process that holds a machine's namespaces. A storage array gets no such process,
     /// and neither does a machine without bind mounts or NICs, so that it needs no privileges.
-    fn holder(&self, lab: &LabFolder, wanted: &Wanted) -> Result<Option<Holder>, LabError> {
-        if wanted.station().is_none() || (wanted.binds.is_empty() && !self.has_adapters) {
+    fn holder(
+        &self,
+        lab: &LabFolder,
+        wanted: &Wanted,
+        overlays: Option<Overlays>,
+    ) -> Result<Option<Holder>, LabError> {
+        if overlays.is_none() && !self.needs_holder(wanted) {
             return Ok(None);
         }
-        let changes = lab.path().join(CHANGES);
+        if let Some(Overlays { changes, .. }) = &overlays {
+            fs::create_dir_all(changes).map_err(LabError::path("create", changes))?;
+        }
         let view = View {
             binds: self.binds(lab, wanted)?,
             host_name: self.has_adapters.then(|| wanted.name.clone()),
             has_own_run: self.has_own_directories,
-            // Only for root: a user namespace may not overlay a directory that has mounts below it.
-            overlays: (self.has_data && mounts::is_root()).then(|| Overlays {
-                changes: changes.clone(),
-                kept: lab.path().to_owned(),
-            }),
+            overlays,
             staging: lab.path().join("staging"),
         };
-        fs::create_dir_all(&changes).map_err(LabError::path("create", &changes))?;
         fs::create_dir_all(&view.staging).map_err(LabError::path("create", &view.staging))?;
         let holder = Holder::start(&self.program, Some(lab.uid()), &view);
         let what = format!("machine {}", wanted.name);
@@ -142,8 +166,26 @@ impl Machines for Local {
             let entered = ledger.enter(&LedgerEntry::Cgroup { path }, || Ok(()));
             entered.map_err(LabError::system("cannot write the ledger"))?;
         }
-        let machine = |it| self.machine(folder, it, cgroup.as_deref());
-        wanted.iter().map(machine).collect()
+        let mut recorded = Record::read(folder)?
+            .map(|it| it.overlays)
+            .unwrap_or_default();
+        let mut machines = Vec::<Box<dyn Machine>>::new();
+        for wanted in wanted {
+            let has_store = recorded.contains_key(&wanted.name)
+                || (self.is_kept && self.needs_overlays(wanted));
+            let store = has_store.then(|| Store::open(folder, &wanted.name, ledger));
+            let machine = self.machine(folder, wanted, cgroup.as_deref(), store.transpose()?)?;
+            if let Some(store) = &machine.store {
+                recorded.insert(wanted.name.clone(), store.parts()?);
+            }
+            machines.push(Box::new(machine));
+        }
+        if !recorded.is_empty() {
+            // The record must not promise folders that a crash of this computer would lose.
+            durable::sync_all(folder.path()).map_err(LabError::path("sync", folder.path()))?;
+            Record::update(folder, |record| record.overlays = recorded)?;
+        }
+        Ok(machines)
     }
 
     fn listen(&self, _array: usize) -> SocketAddr {
@@ -198,7 +240,9 @@ struct Processes {
     programs: Programs,
 
     holder: Option<Holder>,
-    changes: PathBuf,
+    overlays: Option<Overlays>,
+    /// It comes after the holder, which must end first.
+    store: Option<Store>,
 }
 
 impl Machine for Processes {
@@ -241,10 +285,8 @@ impl Machine for Processes {
     }
 
     fn private_files(&self) -> Vec<(PathBuf, PathBuf)> {
-        self.holder
-            .iter()
-            .flat_map(|it| Overlays::written(it.process(), &self.changes))
-            .collect()
+        let holder = self.holder.as_ref().map(Holder::process);
+        holder.map_or_else(Vec::new, |it| overlay::written(it, self.overlays.as_ref()))
     }
 
     fn process(&self) -> Option<u32> {

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use anyhow::Context;
 use clap::Args;
-use lab_live::docker::{MachineOptions, run_machine};
+use lab_live::docker::{MachineOptions, restore_volume, run_machine, save_volume};
 
 use crate::terminal::exit::Exit;
 
@@ -16,8 +16,14 @@ pub(crate) struct Machine {
     /// Its name
     name: String,
     /// The lab's socket for machines
-    #[arg(long, value_name = "PATH")]
-    lab: PathBuf,
+    #[arg(long, value_name = "PATH", required_unless_present_any = ["saved", "restored"])]
+    lab: Option<PathBuf>,
+    /// Only write a volume of the machine to the archive PATH.tar
+    #[arg(long = "save-volume", value_name = "PATH", conflicts_with = "lab")]
+    saved: Vec<PathBuf>,
+    /// Only replace the files of a volume by those of the archive PATH.tar
+    #[arg(long = "restore-volume", value_name = "PATH", conflicts_with = "lab")]
+    restored: Vec<PathBuf>,
     /// A port of this machine to offer to others as a Unix socket
     #[arg(long = "offer", value_name = "PATH=ADDRESS:PORT", value_parser = offer)]
     offers: Vec<(PathBuf, SocketAddr)>,
@@ -73,9 +79,14 @@ fn reach(text: &str) -> Result<(SocketAddr, PathBuf), String> {
 
 impl Machine {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
+        let Some(lab) = self.lab else {
+            self.saved.iter().try_for_each(|it| save_volume(it))?;
+            self.restored.iter().try_for_each(|it| restore_volume(it))?;
+            return Ok(Exit::Good);
+        };
         let options = MachineOptions {
             name: self.name,
-            lab: self.lab,
+            lab,
             offers: self.offers,
             reaches: self.reaches,
             commands: self.commands,

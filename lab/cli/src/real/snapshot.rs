@@ -95,8 +95,11 @@ impl Snapshots {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
         match self.command {
             Command::Save { named, starting } => named.with(false, |kept, lab| {
-                kept::stop(kept, lab)?;
                 kept::settle(kept)?;
+                // A lab that could not be started again must not be stopped.
+                kept.verify()
+                    .map_err(|why| anyhow::anyhow!("nothing was saved: {why}"))?;
+                kept::stop(kept, lab)?;
                 output::error(&format!("saving {} as `{}`", lab.name, named.name));
                 let saved = kept.save(&named.name);
                 let started = match lab.is_running {

@@ -7,6 +7,7 @@ use clap::Args;
 use crate::arguments::variables::Variables;
 use crate::real::kept;
 use crate::running::requests;
+use crate::running::source::Source;
 use crate::terminal::exit::Exit;
 use crate::terminal::output;
 
@@ -27,34 +28,41 @@ impl Down {
         if self.all {
             return Ok(take_all_down());
         }
-        // The argument may be a lab file. That file may have been edited or deleted since the lab
-        // started, so take only the lab's name from it.
-        let named = self.lab.as_deref().map(|word| {
-            match crate::arguments::built_in::read(word.as_ref(), &self.variables) {
-                Ok(checked) => checked.lab.map_or(word.to_owned(), |lab| lab.name),
-                Err(_) => word.to_owned(),
-            }
-        });
         // A lab that does not run is deleted only by its name, never as the only one there is.
-        if let Some(name) = &named {
-            let mut labs = kept::labs();
-            labs.retain(|it| it.is_named(name) && (it.answers || kept::is_stopped(it)));
-            match labs.as_slice() {
-                [] => {}
-                [one] => return remove(one).map(|()| Exit::Good),
-                _ => {
-                    let labs = client::list(&labs);
-                    output::error(&format!("several labs have this name; give an id: {labs}"));
+        let Some(word) = &self.lab else {
+            return match requests::find(None) {
+                Ok(folder) => take_down(&folder, "the lab").map(|()| Exit::Good),
+                Err(exit) => Ok(exit),
+            };
+        };
+        let mut labs = kept::labs();
+        labs.retain(|it| it.answers || kept::is_stopped(it));
+        let is_name = labs.iter().any(|it| it.is_named(word));
+        let source = Source::read(word, &self.variables).filter(|it| it.is_file() || !is_name);
+        match &source {
+            None => labs.retain(|it| it.is_named(word)),
+            Some(source) => {
+                if let Err(why) = source.select(&mut labs) {
+                    output::error(&why);
                     return Ok(Exit::Usage);
                 }
             }
         }
-        let folder = match requests::find(named.as_deref()) {
-            Ok(folder) => folder,
-            Err(exit) => return Ok(exit),
-        };
-        take_down(&folder, named.as_deref().unwrap_or("the lab"))?;
-        Ok(Exit::Good)
+        match labs.as_slice() {
+            [one] => remove(one).map(|()| Exit::Good),
+            [] => {
+                // This says which labs there are.
+                if requests::find(Some(source.as_ref().map_or(word, Source::name))).is_ok() {
+                    output::error(&format!("no lab was built from {word}"));
+                }
+                Ok(Exit::Usage)
+            }
+            _ => {
+                let labs = client::list(&labs);
+                output::error(&format!("several labs have this name; give an id: {labs}"));
+                Ok(Exit::Usage)
+            }
+        }
     }
 }
 

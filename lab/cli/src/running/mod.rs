@@ -13,6 +13,7 @@ pub(crate) mod pwsh;
 pub(crate) mod requests;
 pub(crate) mod show;
 mod simulated;
+pub(crate) mod source;
 pub(crate) mod ticket;
 pub(crate) mod up;
 

@@ -32,7 +32,7 @@ const DEFAULT_BACKEND: Backend = if cfg!(live) {
 #[derive(Debug, Args)]
 pub(crate) struct Up {
     /// The lab file, or the name of a built-in lab
-    file: PathBuf,
+    pub(crate) file: PathBuf,
     #[command(flatten)]
     variables: Variables,
     /// Also wait until all nodes are up and the roles that start with the cluster are online
@@ -143,17 +143,22 @@ impl Up {
 
     /// Builds a new lab.
     pub(crate) fn build(&self, lab: &Lab, backend: Backend) -> anyhow::Result<Exit> {
-        let exit = launch(self.daemon(backend)?, self.format, Launch::Build)?;
+        let began = Instant::now();
+        let Some(status) = await_ready(self.daemon(backend)?, Launch::Build)? else {
+            return Ok(Exit::Interrupted);
+        };
+        super::source::record(status.folder.as_ref(), &self.file)?;
+        print_up(&status, self.format, began)?;
         let seed = crate::run::seed(lab, self.seed);
         let varied = lab.clone().varied(seed);
-        if let (Exit::Good, Some(ticket)) = (exit, varied.ok().and_then(|it| it.ticket)) {
+        if let Some(ticket) = varied.ok().and_then(|it| it.ticket) {
             output::error(&format!(
                 "{}\nRepair it with `looksalive pwsh` or `open --live`; `looksalive \
                 lessons check` grades it.",
                 ticket.complaint
             ));
         }
-        Ok(exit)
+        Ok(Exit::Good)
     }
 
     fn daemon(&self, backend: Backend) -> anyhow::Result<Command> {
@@ -191,6 +196,7 @@ pub(crate) enum Launch {
 }
 
 /// Starts a lab's daemon, and reports the lab once that is ready.
+#[cfg(live)]
 pub(crate) fn launch(daemon: Command, format: Format, launch: Launch) -> anyhow::Result<Exit> {
     let began = Instant::now();
     match await_ready(daemon, launch)? {

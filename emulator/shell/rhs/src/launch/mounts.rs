@@ -13,15 +13,15 @@ use std::path::{Path, PathBuf};
 
 use rustix::fs::{Mode, OFlags, StatVfsMountFlags, statvfs};
 use rustix::mount::{
-    MountFlags, MountPropagationFlags as Propagation, UnmountFlags, mount, mount_bind_recursive,
-    mount_change, mount_move, mount_remount, unmount,
+    MountFlags, MountPropagationFlags as Propagation, UnmountFlags, mount, mount_bind,
+    mount_bind_recursive, mount_change, mount_move, mount_remount, unmount,
 };
 use rustix::process::{getegid, geteuid, pivot_root, umask};
 use rustix::thread::{UnshareFlags, unshare_unsafe};
 use serde::{Deserialize, Serialize};
 
-use super::overlay::Overlays;
-use super::{User, context};
+use super::overlay::{self, Overlays};
+use super::{User, context, mount_table};
 
 /// The umask for directories that lead to a mount.
 const OPEN_TO_READ: Mode = Mode::WGRP.union(Mode::WOTH);
@@ -69,6 +69,7 @@ pub fn hold() -> io::Result<()> {
     let mut builder = Builder {
         staging: &view.staging,
         shadows: Vec::new(),
+        lasting_root: view.overlays.as_ref().and_then(Overlays::root),
     };
     builder.build(&view)?;
     io::Write::write_all(&mut io::stdout(), b"\n")?;
@@ -137,11 +138,14 @@ struct Builder<'a> {
     staging: &'a Path,
     /// The devices of the file systems that belong to the machine alone.
     shadows: Vec<u64>,
+    /// The directory of this computer that is the machine's root, in place of a tmpfs.
+    lasting_root: Option<PathBuf>,
 }
 
 impl Builder<'_> {
     fn build(&mut self, view: &View) -> io::Result<()> {
         let root = Path::new("/");
+        let covered = overlay::covered()?;
         // Cover the root with its writable copy (`shadow`) first, because files that were opened
         // below the old root cannot be bound afterwards.
         let is_new = |it: &Bind| !it.target.exists() && nearest_directory(&it.target) == root;
@@ -154,9 +158,11 @@ impl Builder<'_> {
             let is_emptied = |it: &Path| is_for_services(it) && !view.staging.starts_with(it);
             self.shadow(Path::new("/run"), is_emptied)?;
         }
-        let covered = view.overlays.as_ref().map(Overlays::create).transpose()?;
-        for directory in covered.iter().flatten() {
-            self.shadows.push(fs::metadata(directory)?.dev());
+        if let Some(overlays) = &view.overlays {
+            overlays.create(&covered)?;
+            for directory in &covered {
+                self.shadows.push(fs::metadata(directory)?.dev());
+            }
         }
         for (bind, source) in view.binds.iter().zip(sources) {
             let (from, to) = (bind.source.display(), bind.target.display());
@@ -170,7 +176,7 @@ impl Builder<'_> {
         let target = &bind.target;
         if !target.exists() {
             let parent = nearest_directory(target);
-            if !self.shadows.contains(&fs::metadata(&parent)?.dev()) {
+            if !self.is_private(&parent)? {
                 self.shadow(&parent, |_| false)?;
             }
             let _no_dangling_link = fs::remove_file(target);
@@ -185,6 +191,19 @@ impl Builder<'_> {
             )?;
         }
         Ok(())
+    }
+
+    /// Returns whether only the machine sees what is created in a directory.
+    fn is_private(&self, directory: &Path) -> io::Result<bool> {
+        // A lasting root shares its device with directories of this computer.
+        if self.lasting_root.is_some() {
+            let table = mount_table::read()?;
+            let mount = mount_table::containing(&table, directory);
+            if mount.is_some_and(|it| it.path.parent().is_none()) {
+                return Ok(true);
+            }
+        }
+        Ok(self.shadows.contains(&fs::metadata(directory)?.dev()))
     }
 
     /// Covers a directory with a tmpfs that has the same entries, so that more can be added. The
@@ -204,10 +223,18 @@ impl Builder<'_> {
 
     fn copy(&mut self, directory: &Path, is_emptied: impl Fn(&Path) -> bool) -> io::Result<()> {
         let staging = self.staging;
-        mount_tmpfs(staging)?;
+        match self.lasting_root.as_ref() {
+            Some(root) if directory.parent().is_none() => {
+                fs::create_dir_all(root)?;
+                mount_bind(root, staging)?;
+            }
+            _ => {
+                mount_tmpfs(staging)?;
+                self.shadows.push(fs::metadata(staging)?.dev());
+            }
+        }
         // Otherwise binding an ancestor of the staging directory would include the staging mount.
         mount_change(staging, Propagation::UNBINDABLE)?;
-        self.shadows.push(fs::metadata(staging)?.dev());
         for entry in fs::read_dir(directory)? {
             let entry = entry?;
             let (old, new) = (entry.path(), staging.join(entry.file_name()));
@@ -223,8 +250,13 @@ impl Builder<'_> {
 }
 
 fn copy_entry(old: &Path, new: &Path, is_emptied: bool) -> io::Result<()> {
+    // A lasting root has the entries of the machine's earlier runs.
+    let is_taken = new.symlink_metadata().is_ok();
     if old.is_symlink() {
-        return symlink(fs::read_link(old)?, new);
+        return match is_taken {
+            true => Ok(()),
+            false => symlink(fs::read_link(old)?, new),
+        };
     }
     create_like(old, new)?;
     match is_emptied {
@@ -259,7 +291,11 @@ fn create_like(model: &Path, path: &Path) -> io::Result<()> {
         return fs::create_dir_all(path);
     }
     path.parent().map_or(Ok(()), fs::create_dir_all)?;
-    File::create(path).map(drop)
+    File::options()
+        .create(true)
+        .append(true)
+        .open(path)
+        .map(drop)
 }
 
 pub(super) fn copy_rights(from: &Path, to: &Path) -> io::Result<()> {

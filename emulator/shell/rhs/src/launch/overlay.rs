@@ -18,60 +18,85 @@ use super::{context, mount_table};
 /// through an overlay.
 const SHARED: [&str; 4] = ["/dev", "/proc", "/run", "/sys"];
 
+/// The directory with a machine's files, laid out like its root, and that for the kernel's use.
+const UPPER: &str = "upper";
+const WORK: &str = "work";
+/// The options with which an overlay refers to nothing in this computer's directory, so that it can
+/// be copied, and survives changes of that directory.
+const SELF_CONTAINED: &str = "index=off,metacopy=off,redirect_dir=off,xino=off";
+
 /// The directories for a machine's overlays.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Overlays {
-    /// An empty directory, which a tmpfs for the machine's changes will cover.
+    /// The directory for the machine's changes.
     pub changes: PathBuf,
+    /// Whether the changes stay in that directory. Otherwise a tmpfs covers it.
+    pub is_lasting: bool,
     /// The lab's directory, which stays shared with this computer.
-    pub kept: PathBuf,
+    pub shared: PathBuf,
+}
+
+/// Returns the directories with what the machine of a holder process has written: each one's path
+/// for this process, and on the machine.
+#[must_use]
+pub fn written(holder: u32, overlays: Option<&Overlays>) -> Vec<(PathBuf, PathBuf)> {
+    let inside = |path: &Path| PathBuf::from(format!("/proc/{holder}/root{}", path.display()));
+    let mut directories = vec![(inside("/run".as_ref()), "/run".into())];
+    directories.extend(overlays.map(|it| (inside(&it.changes.join(UPPER)), "/".into())));
+    if !overlays.is_some_and(|it| it.is_lasting) {
+        directories.push((inside("/".as_ref()), "/".into()));
+    }
+    directories
+}
+
+/// Returns this computer's top-level directories that get an overlay.
+pub(super) fn covered() -> io::Result<Vec<PathBuf>> {
+    let directories = fs::read_dir("/")?.flatten().map(|it| it.path());
+    let is_covered = |it: &PathBuf| {
+        it.is_dir() && !it.is_symlink() && !SHARED.iter().any(|shared| it == Path::new(shared))
+    };
+    Ok(directories.filter(is_covered).collect())
 }
 
 impl Overlays {
-    /// Returns the directories with what the machine of a holder process has written: each one's
-    /// path for this process, and on the machine.
-    #[must_use]
-    pub fn written(holder: u32, changes: &Path) -> Vec<(PathBuf, PathBuf)> {
-        let inside = |path: &Path| PathBuf::from(format!("/proc/{holder}/root{}", path.display()));
-        let layers = fs::read_dir(inside(changes))
-            .into_iter()
-            .flatten()
-            .flatten()
-            .map(|it| it.path());
-        let layers = layers
-            .filter_map(|it| Some((it.join("upper"), fs::read_link(it.join("target")).ok()?)));
-        layers
-            .chain(["/", "/run"].map(|it| (inside(it.as_ref()), it.into())))
-            .collect()
+    /// Returns the paths below `changes` that the machine has as mount points, and so cannot remove.
+    ///
+    /// # Errors
+    /// This computer's root cannot be read.
+    pub fn layers(changes: &Path) -> io::Result<Vec<PathBuf>> {
+        let covered = covered()?;
+        let names = covered.iter().filter_map(|it| it.file_name());
+        let layers = names.map(|name| Path::new(UPPER).join(name));
+        Ok(layers.filter(|it| changes.join(it).exists()).collect())
     }
 
-    /// Overlays every top-level directory and returns them. File systems that are mounted further
-    /// down stay shared.
-    pub(super) fn create(&self) -> io::Result<Vec<PathBuf>> {
-        mount_tmpfs(&self.changes)?;
+    /// Returns the directory that serves as the machine's root, if the changes last. So new
+    /// top-level entries last too.
+    pub(super) fn root(&self) -> Option<PathBuf> {
+        self.is_lasting.then(|| self.changes.join(UPPER))
+    }
+
+    /// Overlays top-level directories. File systems that are mounted further down stay shared.
+    pub(super) fn create(&self, covered: &[PathBuf]) -> io::Result<()> {
+        if !self.is_lasting {
+            mount_tmpfs(&self.changes)?;
+        }
         let changes = Source::open(&self.changes)?;
-        let directories = fs::read_dir("/")?.flatten().map(|it| it.path());
-        let is_covered = |it: &PathBuf| {
-            it.is_dir() && !it.is_symlink() && !SHARED.iter().any(|shared| it == Path::new(shared))
-        };
-        let covered: Vec<PathBuf> = directories.filter(is_covered).collect();
-        let kept = self.kept_below(&covered)?;
-        for (number, directory) in covered.iter().enumerate() {
-            let own = changes.path().join(number.to_string());
-            let done = cover(directory, &own)
-                .and_then(|()| std::os::unix::fs::symlink(directory, own.join("target")));
+        let kept = self.kept_below(covered)?;
+        for directory in covered {
+            let done = cover(directory, &changes.path());
             done.map_err(context(format!("cannot overlay {}", directory.display())))?;
         }
         for (path, source) in kept {
             // Ignore an error, except for the lab's folder: the mount may have been unmounted or
             // removed meanwhile.
             if let Err(error) = mount_bind_recursive(source.path(), &path)
-                && self.kept.starts_with(&path)
+                && self.shared.starts_with(&path)
             {
                 return Err(context(format!("cannot keep {}", path.display()))(error));
             }
         }
-        Ok(covered)
+        Ok(())
     }
 
     /// Returns the lab's folder and the topmost mounts inside the overlaid directories.
@@ -79,7 +104,7 @@ impl Overlays {
         let mounts = mount_table::read()?.into_iter().map(|it| it.path);
         let is_inside = |it: &PathBuf| covered.iter().any(|top| it.starts_with(top) && it != top);
         let mut paths: Vec<PathBuf> = mounts.filter(is_inside).collect();
-        paths.push(self.kept.canonicalize()?);
+        paths.push(self.shared.canonicalize()?);
         paths.sort();
         paths.dedup_by(|later, first| later.starts_with(first));
         let open = |path: PathBuf| Source::open(&path).ok().map(|source| (path, source));
@@ -88,15 +113,23 @@ impl Overlays {
 }
 
 fn cover(directory: &Path, changes: &Path) -> io::Result<()> {
-    let (upper, work) = (changes.join("upper"), changes.join("work"));
+    let name = directory.file_name().unwrap_or_default();
+    let upper = changes.join(UPPER).join(name);
+    let work = changes.join(WORK).join(name);
     fs::create_dir_all(&upper)?;
-    fs::create_dir(&work)?;
-    copy_rights(directory, &upper)?;
-    // Refer to the directory by descriptor, because mount options cannot hold every path.
-    let lower = Source::open(directory)?;
-    let [lower_path, upper, work] = [lower.path(), upper, work].map(|it| it.display().to_string());
+    if !work.exists() {
+        copy_rights(directory, &upper)?;
+        fs::create_dir_all(&work)?;
+    }
+    // Refer to the directories by descriptor, because mount options cannot hold every path.
+    let layers = [
+        Source::open(directory)?,
+        Source::open(&upper)?,
+        Source::open(&work)?,
+    ];
+    let [lower, upper, work] = layers.each_ref().map(|it| it.path().display().to_string());
     let options = CString::new(format!(
-        "lowerdir={lower_path},upperdir={upper},workdir={work}"
+        "lowerdir={lower},upperdir={upper},workdir={work},{SELF_CONTAINED}"
     ))?;
     Ok(mount(
         "looksalive",

@@ -30,10 +30,13 @@ pub(super) fn build(
     };
     let failed =
         |why: String| engine.error(&format!("build an image from {}", context.display()), why);
-    let program = find_program("docker").or_else(|| find_program("podman"));
-    let mut command = Command::new(
-        program.ok_or_else(|| failed("there is no `docker` command; install it".to_owned()))?,
-    );
+    let missing = |program| failed(format!("there is no `{program}` command; install it"));
+    let is_podman = engine.is_podman()?;
+    let podman = find_program("podman").filter(|_| is_podman);
+    let uses_podman = podman.is_some();
+    let program = podman.or_else(|| find_program("docker"));
+    let mut command =
+        Command::new(program.ok_or_else(|| missing(if is_podman { "podman" } else { "docker" }))?);
     let host = format!("unix://{}", engine.socket().display());
     command
         .env("DOCKER_HOST", &host)
@@ -41,6 +44,13 @@ pub(super) fn build(
         // An attestation has the time of its build, which would give an unchanged image a new id.
         .env("BUILDX_NO_DEFAULT_ATTESTATIONS", "1")
         .args(["build", "--force-rm", "--tag", &name]);
+    if uses_podman {
+        // Podman's own format has no HEALTHCHECK.
+        command.arg("--format=docker");
+    } else if is_podman {
+        // Podman has no BuildKit, so `docker` would pull a builder, and keep the image in that.
+        command.env("DOCKER_BUILDKIT", "0");
+    }
     if let Some(file) = &build.dockerfile {
         command.arg("--file").arg(context.join(file));
     }

@@ -29,7 +29,7 @@ use crate::LabError;
 /// The timeout for negotiating the API version.
 const GREETING_MAX: Duration = Duration::from_secs(5);
 /// The timeout for one call; starting many containers at once takes a while.
-const CALL_MAX: Duration = Duration::from_secs(60);
+pub(super) const CALL_MAX: Duration = Duration::from_secs(60);
 /// The timeout for importing an image.
 const IMPORT_MAX: Duration = Duration::from_secs(300);
 
@@ -97,6 +97,13 @@ impl Engine {
             limits_processors: limits_processors(&info, is("rootless")),
             processors: info.ncpu.and_then(|it| u32::try_from(it).ok()),
         })
+    }
+
+    /// Returns whether the engine is Podman.
+    pub(super) fn is_podman(&self) -> Result<bool, LabError> {
+        let version: Value = self.get("tell its version", "version")?;
+        let mut components = version["Components"].as_array().into_iter().flatten();
+        Ok(components.any(|component| component["Name"] == "Podman Engine"))
     }
 
     /// Describes an image, if the engine has it.
@@ -223,16 +230,6 @@ impl Engine {
         self.run("remove a container", CALL_MAX, removed)
     }
 
-    /// Returns the names of a container's volumes.
-    pub(super) fn volume_names(&self, container: &str) -> Result<Vec<String>, LabError> {
-        let shown = self.inspect(container)?;
-        let mounts = shown["Mounts"].as_array().into_iter().flatten();
-        let names = mounts
-            .filter(|it| it["Type"] == "volume")
-            .filter_map(|it| it["Name"].as_str());
-        Ok(names.map(str::to_owned).collect())
-    }
-
     /// Removes a volume; does nothing if it is gone, or another container has taken it over.
     pub(super) fn remove_volume(&self, name: &str) -> Result<(), LabError> {
         let removed = self.docker.remove_volume(name, None::<RemoveVolumeOptions>);
@@ -243,10 +240,10 @@ impl Engine {
         )
     }
 
-    /// Returns the names of all images with a label.
-    pub(crate) fn images(&self, label: &str) -> Result<Vec<String>, LabError> {
+    /// Returns the names of all images, or of those with a label.
+    pub(crate) fn images(&self, label: Option<&str>) -> Result<Vec<String>, LabError> {
         let options = ListImagesOptionsBuilder::default()
-            .filters(&labelled(label))
+            .filters(&label.map(labelled).unwrap_or_default())
             .build();
         let found = self.docker.list_images(Some(options));
         let found = self.run("list images", CALL_MAX, found)?;
@@ -315,7 +312,7 @@ impl Engine {
 }
 
 /// Returns the volumes of an inspected container, each with its path here and in the container.
-pub(super) fn volumes(container: &Value) -> Vec<(PathBuf, PathBuf)> {
+fn volumes(container: &Value) -> Vec<(PathBuf, PathBuf)> {
     let mounts = container["Mounts"].as_array().into_iter().flatten();
     let volumes = mounts.filter(|it| it["Type"] == "volume");
     let paths = volumes.filter_map(|it| path(&it["Source"]).zip(path(&it["Destination"])));
@@ -386,7 +383,9 @@ async fn unless(code: u16, call: impl Future<Output = Result<(), Error>>) -> Res
 }
 
 /// Awaits a call, and turns the HTTP status 404 into `None`.
-async fn gone_is_none<T>(call: impl Future<Output = Result<T, Error>>) -> Result<Option<T>, Error> {
+pub(super) async fn gone_is_none<T>(
+    call: impl Future<Output = Result<T, Error>>,
+) -> Result<Option<T>, Error> {
     match call.await {
         Ok(found) => Ok(Some(found)),
         Err(Error::DockerResponseServerError {

@@ -3,23 +3,24 @@
 //! A snapshot has an image of each container, which the engine keeps, and an archive of each of its
 //! volumes. Archives that lie in the lab's own folder have not been put into their container yet.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use bollard::models::{ImageConfig, Mount, MountType, MountVolumeOptions};
+use bollard::models::{ImageConfig, Mount};
 use durable::seal::{self, Damage, Flaw, Seal};
+use lab_plan::Plan;
 use serde::{Deserialize, Serialize};
 
 use super::engine::Engine;
-use super::{LAB_LABEL, container_name, in_parallel, sweep};
+use super::update::Images;
+use super::volumes::{self, Copier, Transfer, Volumes};
+use super::{container_name, in_parallel, inject, sweep, tags};
 use crate::machine::array_machine;
 use crate::{LabError, LabFolder, Uid, ledger};
 
 /// The name of the folder for containers, in that of a lab or a snapshot.
 pub(crate) const FOLDER: &str = "containers";
-/// The name of the images of snapshots, without the tag.
-const REPOSITORY: &str = "looksalive-snapshot";
 
 /// The origin of one machine's container.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -35,6 +36,10 @@ pub(super) struct Origin {
     pub(super) is_created: bool,
     /// The paths of the volumes that have an archive.
     pub(super) volumes: Vec<PathBuf>,
+    /// The volumes of the container, which outlast it if it is pruned. Labs before format 4 have not
+    /// recorded them.
+    #[serde(default)]
+    pub(super) volume_names: Volumes,
 }
 
 /// The origins of a lab's containers, by machine name.
@@ -64,10 +69,10 @@ pub(super) fn write(folder: &Path, origins: &Origins) -> Result<(), LabError> {
     written.map_err(LabError::path("write to", &path))
 }
 
-/// Checks the files about containers in the folder of a lab or a snapshot.
+/// Checks the list of containers in the folder of a lab or a snapshot.
 pub(crate) fn verify(folder: &Path) -> Result<(), Damage> {
-    seal::verify_all(&folder.join(FOLDER))?;
     let path = origins_file(folder);
+    seal::verify(&path)?;
     let bytes = fs::read(&path).map_err(Damage::reading(&path))?;
     let origins = serde_json::from_slice::<Origins>(&bytes);
     origins
@@ -75,64 +80,63 @@ pub(crate) fn verify(folder: &Path) -> Result<(), Damage> {
         .map_err(|why| Flaw::Invalid(why.to_string()).of(&path))
 }
 
-/// Returns the volumes that archives will fill, which the engine must not fill from the image.
-pub(super) fn empty_volumes(lab: &LabFolder, machine: &str, origin: &Origin) -> Vec<Mount> {
+/// Returns the archives in a lab's folder that wait for a machine's container, by their volumes.
+fn waiting(lab: &LabFolder, machine: &str, origin: &Origin) -> BTreeMap<PathBuf, PathBuf> {
     let volumes = origin.volumes.iter().enumerate();
-    let saved = volumes.filter(|it| archive(lab.path(), machine, it.0).exists());
-    let mount = |(_, volume): (usize, &PathBuf)| Mount {
-        target: Some(volume.display().to_string()),
-        typ: Some(MountType::VOLUME),
-        volume_options: Some(MountVolumeOptions {
-            no_copy: Some(true),
-            ..MountVolumeOptions::default()
-        }),
-        ..Mount::default()
-    };
-    saved.map(mount).collect()
+    let all = volumes.map(|(number, path)| (path.clone(), archive(lab.path(), machine, number)));
+    all.filter(|(_, file)| file.exists()).collect()
 }
 
-/// Puts the archives of a restored snapshot into a container's volumes.
+/// Returns the mounts for the volumes that archives will fill.
+pub(super) fn new_volumes(lab: &LabFolder, machine: &str, origin: &Origin) -> Vec<Mount> {
+    let waiting = waiting(lab, machine, origin);
+    waiting.keys().map(|it| volumes::new_volume(it)).collect()
+}
+
+/// Puts the archives that wait for a container into its `volumes`.
 pub(super) fn fill_volumes(
-    engine: &Engine,
-    lab: &LabFolder,
-    machine: &str,
+    copier: &Copier<'_>,
     origin: &Origin,
+    volumes: &Volumes,
 ) -> Result<(), LabError> {
-    for (number, volume) in origin.volumes.iter().enumerate() {
-        let (name, from) = (container_name(lab.uid(), machine), volume.parent());
-        let archive = archive(lab.path(), machine, number);
-        if archive.exists() {
-            engine.upload(&name, from.unwrap_or(volume), &archive)?;
-            engine.sync()?;
-            let removed = seal::remove(&archive).and_then(|()| fs::remove_file(&archive));
-            removed.map_err(LabError::path("remove", &archive))?;
-        }
+    let mut transfers = Vec::new();
+    for (path, archive) in waiting(copier.lab, copier.machine, origin) {
+        let what = format!("restore {} of {}", path.display(), copier.machine);
+        let absent = || copier.engine.error(&what, "it has made no volume there");
+        let name = volumes.get(&path).ok_or_else(absent)?.clone();
+        transfers.push(Transfer {
+            path,
+            name,
+            archive,
+        });
+    }
+    copier.restore(&transfers)?;
+    if !transfers.is_empty() {
+        copier.engine.sync()?;
     }
     Ok(())
 }
 
-/// Records that all containers exist.
-pub(super) fn note_created(lab: &LabFolder, mut origins: Origins) -> Result<(), LabError> {
-    origins.values_mut().for_each(|it| it.is_created = true);
-    write(lab.path(), &origins)
-}
-
-/// Returns the warning for a machine whose container somebody has removed.
-pub(super) fn lost(machine: &str) -> String {
-    format!(
-        "the engine no longer has the container of {machine}; the next one has none of its files, \
-         apart from those on disks and in binds, unless you restore a snapshot"
-    )
-}
-
-/// Returns a warning for each container of a lab that should exist, and does not.
-pub(crate) fn losses(lab: &LabFolder) -> Result<Vec<String>, LabError> {
-    let mut origins = read(lab.path())?;
-    if !origins.is_empty() {
-        let existing = sweep::machines(&Engine::of(lab)?, lab.uid())?;
-        origins.retain(|machine, origin| origin.is_created && !existing.contains(machine));
+/// Records that all containers exist, with their volumes, and deletes the archives that have filled
+/// those. Until then a container may be removed and created again.
+pub(super) fn note_created(
+    engine: &Engine,
+    lab: &LabFolder,
+    mut origins: Origins,
+) -> Result<(), LabError> {
+    let mut archives = Vec::new();
+    for (machine, origin) in &mut origins {
+        archives.extend(waiting(lab, machine, origin).into_values());
+        origin.is_created = true;
+        origin.volumes.clear();
+        origin.volume_names = engine.volumes(&container_name(lab.uid(), machine))?;
     }
-    Ok(origins.keys().map(|it| lost(it)).collect())
+    write(lab.path(), &origins)?;
+    for archive in archives {
+        let removed = seal::remove(&archive).and_then(|()| fs::remove_file(&archive));
+        removed.map_err(LabError::path("remove", &archive))?;
+    }
+    Ok(())
 }
 
 /// Saves the files of a stopped lab's containers for the snapshot in the folder `to`.
@@ -141,41 +145,113 @@ pub(crate) fn save(lab: &LabFolder, to: &Path) -> Result<(), LabError> {
     if origins.is_empty() {
         return Ok(());
     }
+    write(to, &save_machines(lab, origins, to)?)
+}
+
+/// Writes the containers of a stopped lab into the folder `to`, such that the `damaged` machines get
+/// a new one with all that is left of the old.
+pub(crate) fn salvage(
+    lab: &LabFolder,
+    plan: &Plan,
+    damaged: &BTreeSet<String>,
+    to: &Path,
+    progress: fn(&str),
+) -> Result<(), LabError> {
+    let engine = Engine::of(lab)?;
+    let existing = sweep::machines(&engine, lab.uid())?;
+    let mut staying = Origins::new();
+    let mut renewed = Origins::new();
+    for (machine, mut origin) in read(lab.path())? {
+        if origin.is_created && !damaged.contains(&machine) {
+            staying.insert(machine, origin);
+            continue;
+        }
+        if !existing.contains(&machine) && tags::source(&engine, &origin)?.is_none() {
+            // The daemon gives a machine without an origin the default image.
+            let Some(new) = Images::of_machine(lab, plan, &machine, progress)? else {
+                continue;
+            };
+            origin.image = new.image;
+            origin.config = new.config;
+            origin.id = new.id;
+        }
+        renewed.insert(machine, origin);
+    }
+    staying.extend(save_machines(lab, renewed, to)?);
+    write(to, &staying)
+}
+
+/// Saves what the engine and the lab's folder have of some machines, and returns the origins from
+/// which their containers can be created again.
+fn save_machines(lab: &LabFolder, origins: Origins, to: &Path) -> Result<Origins, LabError> {
     let engine = Engine::of(lab)?;
     let id = Uid::new().map_err(LabError::system("cannot draw the snapshot's id"))?;
     fs::create_dir(to.join(FOLDER)).map_err(LabError::path("create", to))?;
     let existing = sweep::machines(&engine, lab.uid())?;
-    let saved = in_parallel(origins, |(machine, origin)| {
-        let name = container_name(lab.uid(), &machine);
-        let mut saved = Origin {
-            is_created: false,
-            ..origin.clone()
-        };
-        // After a restore or an update, archives wait for their container until the lab starts.
-        let waiting = |volume: &PathBuf| {
-            let number = origin.volumes.iter().position(|it| it == volume)?;
-            Some(archive(lab.path(), &machine, number)).filter(|it| it.exists())
-        };
+    // Only the user's images have volumes.
+    if origins.values().any(|origin| origin.config.is_some()) {
+        let program = std::env::current_exe();
+        let injected = program.and_then(|program| inject::prepare(&program, &lab.injected()));
+        injected.map_err(LabError::path("copy looksalive to", &lab.injected()))?;
+    }
+    let saved = in_parallel(origins, |(machine, mut origin)| {
         if existing.contains(&machine) {
+            let name = container_name(lab.uid(), &machine);
+            let scratch = to.join(FOLDER).join(format!("{machine}.export"));
             let tag = format!("{id}-{machine}");
-            engine.commit(&name, REPOSITORY, &tag)?;
-            (saved.image, saved.volumes) = (format!("{REPOSITORY}:{tag}"), engine.volumes(&name)?);
-        } else {
-            saved.volumes.retain(|it| waiting(it).is_some());
+            origin.image = engine.commit(lab.uid(), &name, &tag, &scratch)?;
+            origin.volume_names = engine.volumes(&name)?;
         }
-        for (number, volume) in saved.volumes.iter().enumerate() {
-            let archive = archive(to, &machine, number);
-            match waiting(volume) {
-                Some(waiting) => share_archive(&waiting, &archive)?,
-                None => engine
-                    .download(&name, volume, &archive)
-                    .and_then(|()| seal_archive(&archive))?,
-            }
-        }
-        Ok((machine, saved))
-    })?;
+        let image = image_of(&engine, &machine, &origin)?;
+        let copier = Copier {
+            engine: &engine,
+            lab,
+            machine: &machine,
+            image: &image,
+        };
+        origin.volumes = save_volumes(&copier, &origin, to)?;
+        origin.volume_names.clear();
+        origin.is_created = false;
+        Ok((machine, origin))
+    });
+    crate::folder::empty(&lab.injected());
+    let saved = saved?;
     engine.sync()?;
-    write(to, &saved.into_iter().collect())
+    Ok(saved.into_iter().collect())
+}
+
+/// Returns the image from which a machine's container is created.
+pub(super) fn image_of(engine: &Engine, machine: &str, of: &Origin) -> Result<String, LabError> {
+    let what = format!("find the image {} of {machine}", of.image);
+    tags::source(engine, of)?.ok_or_else(|| engine.error(&what, "it has just been removed"))
+}
+
+/// Puts an archive of each volume of a machine into the folder `to`, and returns their paths.
+fn save_volumes(copier: &Copier<'_>, origin: &Origin, to: &Path) -> Result<Vec<PathBuf>, LabError> {
+    let mut paths = Vec::new();
+    let mut transfers = Vec::new();
+    // After a restore or an update, archives wait for their container until the lab starts.
+    for (path, waiting) in waiting(copier.lab, copier.machine, origin) {
+        if seal::verify(&waiting).is_ok() {
+            share_archive(&waiting, &archive(to, copier.machine, paths.len()))?;
+            paths.push(path);
+        }
+    }
+    for (path, name) in &origin.volume_names {
+        if !paths.contains(path) && copier.engine.has_volume(name)? {
+            transfers.push(Transfer {
+                path: path.clone(),
+                name: name.clone(),
+                archive: archive(to, copier.machine, paths.len()),
+            });
+            paths.push(path.clone());
+        }
+    }
+    copier.save(&transfers)?;
+    for transfer in &transfers {
+        seal_archive(&transfer.archive)?;
+    }
+    Ok(paths)
 }
 
 /// Gives an archive a second name. Archives never change.
@@ -198,25 +274,7 @@ pub(crate) fn remove_replaced(lab: &LabFolder, copy: &Path) -> Result<(), LabErr
     sweep::remove_containers(&Engine::of(lab)?, lab.uid(), &staying)
 }
 
-/// Checks that the engine still has the images of a snapshot.
-pub(crate) fn check(lab: &LabFolder, snapshot: &Path) -> Result<(), LabError> {
-    let origins = read(snapshot)?;
-    if origins.is_empty() {
-        return Ok(());
-    }
-    let engine = Engine::of(lab)?;
-    for (machine, Origin { image, .. }) in origins {
-        if engine.image(&image)?.is_none() {
-            return Err(LabError::Missing(format!(
-                "the engine no longer has the image {image} with the files of {machine}, so the \
-                 snapshot cannot be restored; `docker image prune --all` removes such images"
-            )));
-        }
-    }
-    Ok(())
-}
-
-/// Removes the images of a lab's snapshots that none of the folders `users` names.
+/// Removes the image tags of a lab that none of the folders `users` needs.
 pub(crate) fn remove_unused_images(lab: &LabFolder, users: &[PathBuf]) -> Result<(), LabError> {
     if !ledger::has_containers(&lab.ledger()) {
         return Ok(());
@@ -227,21 +285,9 @@ pub(crate) fn remove_unused_images(lab: &LabFolder, users: &[PathBuf]) -> Result
         if verify(user).is_err() {
             return Ok(());
         }
-        used.extend(read(user)?.into_values().map(|it| it.image));
+        used.extend(read(user)?.into_values());
     }
-    remove_images(&Engine::of(lab)?, lab.uid(), &used)
-}
-
-/// Removes the images of a lab's snapshots, except those in `used`.
-pub(super) fn remove_images(engine: &Engine, lab: &Uid, used: &[String]) -> Result<(), LabError> {
-    for listed in engine.images(&format!("{LAB_LABEL}={lab}"))? {
-        let name = sweep::without_registry(&listed);
-        let is_ours = name.split(':').next() == Some(REPOSITORY);
-        if is_ours && used.iter().all(|it| it != name) {
-            engine.remove_image(&listed)?;
-        }
-    }
-    Ok(())
+    tags::remove(&Engine::of(lab)?, lab.uid(), &used)
 }
 
 /// Returns whether a lab has containers, and only those of its arrays may run.

@@ -8,6 +8,7 @@
 //! leftovers of a killed lab can be found.
 
 mod agent;
+mod archive;
 mod build;
 mod commands;
 mod container;
@@ -22,6 +23,7 @@ pub(crate) mod kept;
 mod line;
 mod listing;
 mod origins;
+pub(crate) mod parts;
 mod protocol;
 mod pull;
 pub(crate) mod relay;
@@ -29,9 +31,11 @@ mod saved;
 mod spec;
 mod start;
 mod sweep;
+mod tags;
 mod transfer;
 pub(crate) mod update;
 mod users;
+mod volumes;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
@@ -48,6 +52,7 @@ use crate::machine::{Machine, MachineEvent, MachineEvents, MachineId, Machines, 
 use crate::wanted::Wanted;
 use crate::{LabError, LabFolder, Uid, every_machine};
 pub use agent::{MachineOptions, run_machine};
+pub use archive::{restore_volume, save_volume};
 use container::Container;
 use engine::{Engine, Nature};
 pub use identity::check_engine;
@@ -316,7 +321,7 @@ impl Machines for Docker {
             .map_err(LabError::path("listen at", &socket))?;
         self.start_all(folder, bodies, &origins, ledger)?;
         if self.docker_options.is_kept {
-            kept::note_created(folder, origins)?;
+            kept::note_created(&self.engine, folder, origins)?;
         }
         self.check_users(folder, wanted, &lines)?;
         let machine = |wanted: &Wanted| -> Option<Box<dyn Machine>> {

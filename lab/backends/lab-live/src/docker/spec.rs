@@ -45,7 +45,7 @@ pub(super) const ACCOUNTS: &str = "passwd";
 const LAB_DIRECTORY: &str = "/.looksalive-lab";
 /// Environment variables with which an image would load its libraries into our program. They are
 /// withheld from our program, and passed to the image's own programs.
-const PRELOADS: [&str; 2] = ["LD_PRELOAD", "LD_AUDIT"];
+pub(super) const PRELOADS: [&str; 2] = ["LD_PRELOAD", "LD_AUDIT"];
 /// The engine counts processors in billionths.
 const NANO: i64 = 1_000_000_000;
 
@@ -184,6 +184,13 @@ impl Spec<'_> {
             format!("{}={}", family::NODE, self.lab.mark(&self.wanted.name)),
         ];
         environment.extend(self.preloads().map(|(name, _)| format!("{name}=")));
+        // The image of a snapshot may be an export, which has only files.
+        let is_free = |variable: &&String| {
+            let name = variable.split('=').next().unwrap_or_default();
+            !PRELOADS.contains(&name) && ![family::LAB, family::NODE].contains(&name)
+        };
+        let of_image = self.config.iter().flat_map(|it| it.env.iter().flatten());
+        environment.extend(of_image.filter(is_free).cloned());
         let path = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
         environment.extend(self.config.is_none().then(|| path.to_owned()));
         environment
@@ -391,7 +398,7 @@ fn sysctls() -> HashMap<String, String> {
 
 /// Returns this process's limits as ulimits, since an engine's defaults may exceed what the engine
 /// can grant. For Podman's sake, the limit on processes is capped at the kernel's `pid_max`.
-fn limits() -> Vec<ResourcesUlimits> {
+pub(super) fn limits() -> Vec<ResourcesUlimits> {
     let numbers = fs::read_to_string("/proc/sys/kernel/pid_max");
     let numbers = numbers.ok().and_then(|it| it.trim().parse().ok());
     let limit = |(name, which, most): (&str, Resource, i64)| {

@@ -5,7 +5,8 @@ use std::time::Instant;
 use bollard::models::ContainerCreateBody;
 
 use super::kept::{self, Origins};
-use super::{Docker, container_name, in_parallel, sweep};
+use super::volumes::Copier;
+use super::{Docker, container_name, in_parallel, sweep, tags};
 use crate::ledger::{Ledger, LedgerEntry};
 use crate::{LabError, LabFolder};
 
@@ -49,25 +50,40 @@ impl Docker {
         let names = bodies.iter().map(|it| name_of(lab.uid(), &it.0)).collect();
         let existing = sweep::machines(&self.engine, lab.uid())?;
         let one = |(machine, mut body): (String, ContainerCreateBody)| {
-            let (name, origin) = (name_of(lab.uid(), &machine), origins.get(&machine));
-            let mut volumes = Vec::new();
-            if !existing.contains(&machine) {
-                if origin.is_some_and(|it| it.is_created) {
-                    progress(&format!("warning: {}", kept::lost(&machine)));
-                }
-                if let (Some(origin), Some(host)) = (origin, &mut body.host_config) {
-                    let mounts = host.mounts.get_or_insert_default();
-                    mounts.extend(kept::empty_volumes(lab, &machine, origin));
-                }
-                self.engine.create(&name, body)?;
-                volumes = self.engine.volume_names(&name)?;
+            let name = name_of(lab.uid(), &machine);
+            let unknown = || LabError::process(&machine, "its image is not recorded");
+            let origin = origins.get(&machine).ok_or_else(unknown)?;
+            let is_new = !existing.contains(&machine);
+            if is_new && origin.is_created {
+                return Err(LabError::process(&machine, "its container is gone"));
             }
-            origin.map_or(Ok(()), |it| {
-                kept::fill_volumes(&self.engine, lab, &machine, it)
-            })?;
+            let mut volumes = Vec::new();
+            if !origin.is_created {
+                let image = kept::image_of(&self.engine, &machine, origin)?;
+                if is_new {
+                    let host = body.host_config.get_or_insert_default();
+                    let mounts = host.mounts.get_or_insert_default();
+                    mounts.extend(kept::new_volumes(lab, &machine, origin));
+                    body.image = Some(image.clone());
+                    self.engine.create(&name, body)?;
+                }
+                let copier = Copier {
+                    engine: &self.engine,
+                    lab,
+                    machine: &machine,
+                    image: &image,
+                };
+                let named = self.engine.volumes(&name)?;
+                kept::fill_volumes(&copier, origin, &named)?;
+                volumes.extend(named.into_values());
+            }
             self.engine.start(&name).map(|()| volumes)
         };
-        let all = || Ok(in_parallel(bodies, one));
+        let hold = || match self.docker_options.is_kept {
+            true => tags::hold(&self.engine, lab.uid(), origins),
+            false => Ok(()),
+        };
+        let all = || Ok(hold().and_then(|()| in_parallel(bodies, one)));
         let made = ledger.enter(&LedgerEntry::Containers { names }, all);
         let names = made
             .map_err(LabError::system("cannot write the ledger"))??

@@ -10,14 +10,14 @@ use std::time::Duration;
 use super::engine::Engine;
 use super::image::Image;
 use super::listing::Listed;
-use super::{IMAGE_LABEL, LAB_LABEL, ROOT_LABEL, container_name, image_ledger, in_parallel, kept};
+use super::{IMAGE_LABEL, LAB_LABEL, ROOT_LABEL, container_name, image_ledger, in_parallel, tags};
 use crate::ledger::{self, LedgerEntry};
 use crate::{LabError, LabFolder, Uid};
 
 /// The most rounds of listing and removing containers, since new ones may appear meanwhile.
 const ROUNDS_MAX: usize = 50;
 
-/// Removes all containers of a lab with their volumes, and the images of its snapshots.
+/// Removes all containers of a lab with their volumes, and its image tags.
 ///
 /// # Errors
 /// When the engine is not there, or refuses.
@@ -29,7 +29,7 @@ pub(crate) fn remove(lab: &LabFolder) -> Result<(), LabError> {
             names.iter().try_for_each(|it| engine.remove_volume(it))?;
         }
     }
-    kept::remove_images(&engine, lab.uid(), &[])
+    tags::remove(&engine, lab.uid(), &[])
 }
 
 /// Kills the containers of a lab, and keeps their files.
@@ -121,7 +121,7 @@ fn remove_images(engine: &Engine, root: &Path) -> Result<usize, LabError> {
     let own = own.map_err(LabError::system("cannot read the looksalive executable"))?;
     recorded.retain(|it| *it != own.name());
     let mut removed = 0;
-    for listed in engine.images(IMAGE_LABEL)? {
+    for listed in engine.images(Some(IMAGE_LABEL))? {
         let name = without_registry(&listed);
         if recorded.iter().any(|it| it == name) && engine.remove_image(&listed)? {
             image_ledger::forget(name);

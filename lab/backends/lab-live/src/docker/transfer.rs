@@ -1,6 +1,6 @@
-//! Copies the files of stopped containers out of the engine, and back in.
+//! The calls to the engine that save and restore the files of stopped containers.
 
-use std::fs::File;
+use std::fs::{self, File};
 use std::io::{Read, Write};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
@@ -8,27 +8,53 @@ use std::time::Duration;
 
 use bollard::models::ContainerConfig;
 use bollard::query_parameters::{
-    CommitContainerOptionsBuilder, DownloadFromContainerOptionsBuilder,
-    UploadToContainerOptionsBuilder,
+    CommitContainerOptionsBuilder, CreateImageOptionsBuilder, LogsOptionsBuilder,
+    TagImageOptionsBuilder, WaitContainerOptions,
 };
 use futures_util::{TryStreamExt, stream};
 
-use super::engine::Engine;
-use crate::LabError;
+use super::engine::{CALL_MAX, Engine, gone_is_none};
+use super::volumes::Volumes;
+use super::{LAB_LABEL, tags};
+use crate::{LabError, Uid};
 
 /// The timeout for one copy.
 const COPY_MAX: Duration = Duration::from_secs(1_800);
 const PIECE_BYTES: u64 = 1 << 20;
 
 impl Engine {
-    /// Makes an image of a container's files, which lacks its volumes.
-    pub(super) fn commit(&self, name: &str, repository: &str, tag: &str) -> Result<(), LabError> {
+    /// Makes an image of a container's files, which lacks its volumes, and returns its name. The
+    /// path `scratch` may be used for a temporary file.
+    pub(super) fn commit(
+        &self,
+        lab: &Uid,
+        name: &str,
+        tag: &str,
+        scratch: &Path,
+    ) -> Result<String, LabError> {
+        let image = format!("{}:{tag}", tags::SNAPSHOTS);
         let options = CommitContainerOptionsBuilder::default();
-        let options = options.container(name).repo(repository).tag(tag).build();
+        let options = options.container(name).repo(tags::SNAPSHOTS).tag(tag);
         let docker = self.client().0.clone().with_timeout(COPY_MAX);
-        let committed = docker.commit_container(options, ContainerConfig::default());
-        self.run(&format!("save the files of {name}"), COPY_MAX, committed)?;
-        Ok(())
+        let committed = docker.commit_container(options.build(), ContainerConfig::default());
+        let what = format!("save the files of {name}");
+        match self.run(&what, COPY_MAX, gone_is_none(committed)) {
+            Ok(Some(_)) => return Ok(image),
+            Err(error) if self.has_image_of(name)? => return Err(error),
+            // A commit needs the container's image, which `docker rmi --force` deletes.
+            Ok(None) | Err(_) => {}
+        }
+        self.export(&what, name, scratch)?;
+        self.import_file(&what, scratch, &image, lab)?;
+        fs::remove_file(scratch).map_err(LabError::path("remove", scratch))?;
+        Ok(image)
+    }
+
+    /// Gives an image another name.
+    pub(super) fn tag(&self, image: &str, repository: &str, tag: &str) -> Result<(), LabError> {
+        let options = TagImageOptionsBuilder::default().repo(repository).tag(tag);
+        let tagged = self.client().0.tag_image(image, Some(options.build()));
+        self.run(&format!("tag image {image}"), CALL_MAX, tagged)
     }
 
     /// Syncs the engine's files, which the engine does not do before it answers.
@@ -44,26 +70,62 @@ impl Engine {
         Ok(())
     }
 
-    /// Returns the paths of a container's volumes, as the container sees them.
-    pub(super) fn volumes(&self, name: &str) -> Result<Vec<PathBuf>, LabError> {
-        let volumes = super::engine::volumes(&self.inspect(name)?);
-        Ok(volumes.into_iter().map(|it| it.1).collect())
+    /// Returns the volumes of a container.
+    pub(super) fn volumes(&self, container: &str) -> Result<Volumes, LabError> {
+        let shown = self.inspect(container)?;
+        let mounts = shown["Mounts"].as_array().into_iter().flatten();
+        let volumes = mounts.filter(|mount| mount["Type"] == "volume");
+        let named = volumes.filter_map(|mount| {
+            let path = PathBuf::from(mount["Destination"].as_str()?);
+            Some((path, mount["Name"].as_str()?.to_owned()))
+        });
+        Ok(named.collect())
     }
 
-    /// Writes a directory of a container to a new tar archive.
-    pub(super) fn download(&self, name: &str, from: &Path, to: &Path) -> Result<(), LabError> {
+    pub(super) fn has_volume(&self, name: &str) -> Result<bool, LabError> {
+        let found = gone_is_none(self.client().0.inspect_volume(name));
+        let found = self.run(&format!("look for volume {name}"), CALL_MAX, found)?;
+        Ok(found.is_some())
+    }
+
+    /// Starts a container, and waits until it has ended. A failure has the container's output.
+    pub(super) fn run_to_end(&self, what: &str, name: &str) -> Result<(), LabError> {
+        self.start(name)?;
+        let docker = self.client().0.clone().with_timeout(COPY_MAX);
+        let ended = docker.wait_container(name, None::<WaitContainerOptions>);
+        let why = match self.run(what, COPY_MAX, ended.try_collect::<Vec<_>>()) {
+            Ok(ends) if ends.last().is_some_and(|end| end.status_code == 0) => return Ok(()),
+            Ok(_) => self.error(what, "it has not reported the end of the copy"),
+            Err(error) => error,
+        };
+        let options = LogsOptionsBuilder::default().stderr(true).build();
+        let lines = docker.logs(name, Some(options));
+        let output = lines
+            .map_ok(|line| line.to_string())
+            .try_collect::<String>();
+        Err(match self.run(what, CALL_MAX, output) {
+            Ok(output) if !output.trim().is_empty() => self.error(what, output.trim()),
+            _ => why,
+        })
+    }
+
+    fn has_image_of(&self, container: &str) -> Result<bool, LabError> {
+        let shown = self.inspect(container)?;
+        let image = shown["Image"].as_str().map(|id| self.image(id));
+        Ok(image.transpose()?.flatten().is_some())
+    }
+
+    /// Writes all files of a container, without its volumes, to a new tar archive.
+    fn export(&self, what: &str, name: &str, to: &Path) -> Result<(), LabError> {
         let mut archive = File::create(to).map_err(LabError::path("write to", to))?;
-        let options = DownloadFromContainerOptionsBuilder::default();
-        let options = options.path(&from.to_string_lossy()).build();
-        let pieces = self.client().0.download_from_container(name, Some(options));
+        let pieces = self.client().0.export_container(name);
         let written = pieces
             .try_for_each(|it| std::future::ready(archive.write_all(&it).map_err(Into::into)));
-        let what = format!("save {} of {name}", from.display());
-        self.run(&what, COPY_MAX, written)
+        self.run(what, COPY_MAX, written)
     }
 
-    /// Unpacks a tar archive into a directory of a container.
-    pub(super) fn upload(&self, name: &str, to: &Path, from: &Path) -> Result<(), LabError> {
+    /// Makes an image of a lab from a tar archive.
+    fn import_file(&self, what: &str, from: &Path, image: &str, lab: &Uid) -> Result<(), LabError> {
         let archive = File::open(from).map_err(LabError::path("read", from))?;
         let pieces = std::iter::from_fn(move || {
             let mut piece = Vec::new();
@@ -72,11 +134,14 @@ impl Engine {
                 read => Some(read.map(|_| piece.into())),
             }
         });
-        let options = UploadToContainerOptionsBuilder::default();
-        let options = options.path(&to.to_string_lossy()).build();
+        let options = CreateImageOptionsBuilder::default()
+            .from_src("-")
+            .repo(image)
+            .changes(vec![format!("LABEL {LAB_LABEL}={lab}")]);
         let docker = self.client().0.clone().with_timeout(COPY_MAX);
         let body = bollard::body_try_stream(stream::iter(pieces));
-        let sent = docker.upload_to_container(name, Some(options), body);
-        self.run(&format!("restore the volumes of {name}"), COPY_MAX, sent)
+        let reports = docker.create_image(Some(options.build()), Some(body), None);
+        self.run(what, COPY_MAX, reports.try_collect::<Vec<_>>())?;
+        Ok(())
     }
 }

@@ -3,13 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use lab_file::model::Build;
 use lab_plan::Plan;
 
 use super::engine::Engine;
 use super::kept::{self, Origin, Origins};
 use super::origins::Finder;
-use super::{LAB_LABEL, container_name, sweep};
+use super::{LAB_LABEL, container_name, sweep, tags};
 use crate::{LabError, LabFolder, binds};
 
 /// The images that a lab file names now, by machine. Machines of the default image have no entry.
@@ -24,22 +23,32 @@ impl Images {
         is_dry_run: bool,
         progress: fn(&str),
     ) -> Result<Self, LabError> {
-        let mut finder = Finder {
-            engine: &Engine::of(lab)?,
-            lab: None,
-            file_directory: plan.programs.file_directory.as_deref(),
-            progress,
-            found: BTreeMap::new(),
-        };
+        let engine = Engine::of(lab)?;
+        // A lab that an earlier release has started has no tags yet, and a build may follow.
+        tags::hold(&engine, lab.uid(), &kept::read(lab.path())?)?;
+        let mut finder = finder(&engine, plan, progress);
         let mut images = Origins::new();
         for machine in plan.machines() {
             let mut software = machine.software.clone();
-            if is_dry_run && software.build.is_some() {
-                software.image = Some(Build::REPOSITORY.to_owned());
+            if let Some(build) = software.build.as_ref().filter(|_| is_dry_run) {
+                software.image = Some(tags::of_dry_run(lab.uid(), build));
             }
             images.extend(finder.find(&software)?.map(|it| (machine.name.clone(), it)));
         }
         Ok(Self(images))
+    }
+
+    /// Builds or pulls the image of one machine; `None` if it has the default image.
+    pub(super) fn of_machine(
+        lab: &LabFolder,
+        plan: &Plan,
+        name: &str,
+        progress: fn(&str),
+    ) -> Result<Option<Origin>, LabError> {
+        match plan.machines().find(|machine| machine.name == name) {
+            Some(machine) => finder(&Engine::of(lab)?, plan, progress).find(&machine.software),
+            None => Ok(None),
+        }
     }
 
     /// Returns the machines whose container is of another image.
@@ -95,6 +104,16 @@ impl Images {
         archives
             .iter()
             .try_for_each(|(from, to)| kept::share_archive(from, to))
+    }
+}
+
+fn finder<'a>(engine: &'a Engine, plan: &'a Plan, progress: fn(&str)) -> Finder<'a> {
+    Finder {
+        engine,
+        lab: None,
+        file_directory: plan.programs.file_directory.as_deref(),
+        progress,
+        found: BTreeMap::new(),
     }
 }
 

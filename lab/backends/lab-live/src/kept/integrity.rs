@@ -1,19 +1,18 @@
 //! Checks the files of a kept lab before a command relies on them.
 //!
-//! The lab file says which files there must be, also in the labs of earlier releases. Their seals
-//! say what is in them. Cluster databases are left to their nodes, and the content of disks and of
-//! the nodes' directories is the user's.
+//! Their seals say what is in them. Cluster databases are left to their nodes, and the parts that
+//! hold the user's data to [`super::inventory`].
 
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use durable::seal::{self, Damage, Flaw, Seal, Sum};
-use lab_file::model::{Lab, NodeKind};
+use lab_file::model::Lab;
 use lab_plan::Plan;
 
 use super::Record;
-use crate::live::{RELEASE, disk_file};
-use crate::{Backend, LabError, LabFolder, docker, mounts};
+use crate::live::RELEASE;
+use crate::{LabError, LabFolder};
 
 /// The names of the lab file and of the scripts, in the folder of a lab or a snapshot.
 pub(super) const LAB_FILE: &str = "lab.yaml";
@@ -65,31 +64,15 @@ pub(super) fn description_in(
     Ok(Description { lab, record, plan })
 }
 
-/// Checks the `data` in the folder of a lab or a snapshot against its description.
-pub(super) fn verify(described: &Description, data: &Path) -> Result<(), Damage> {
-    verify_data(&described.plan, data)?;
-    match described.record.settings.backend {
-        Backend::Docker => docker::kept::verify(data),
-        Backend::Local => Ok(()),
-    }
-}
-
-fn verify_data(plan: &Plan, data: &Path) -> Result<(), Damage> {
-    for (place, array) in plan.arrays.iter().enumerate() {
+/// Checks the files of the arrays, nodes and domain in the folder of a lab or a snapshot.
+pub(super) fn verify(plan: &Plan, data: &Path) -> Result<(), Damage> {
+    for array in &plan.arrays {
         let array = data.join("arrays").join(&array.name);
-        for disk in plan.disks.iter().filter(|it| it.array == place) {
-            let bytes = disk.blocks * u64::from(disk.block_bytes);
-            Seal::Length(bytes).check(&disk_file(&array, disk.lun))?;
+        // No target has run in a folder that replaces a lost one.
+        if array.join("lock").exists() {
+            exists(&array.join("identity"))?;
         }
-        exists(&array.join("identity"))?;
         seal::verify_all(&array)?;
-    }
-    // A domain controller need not have a container, and then has no directory.
-    for machine in plan
-        .machines()
-        .filter(|it| it.kind != Some(NodeKind::Controller))
-    {
-        exists(&data.join("nodes").join(&machine.name))?;
     }
     for member in &plan.members {
         let node = data.join("nodes").join(&member.machine.name);
@@ -100,7 +83,7 @@ fn verify_data(plan: &Plan, data: &Path) -> Result<(), Damage> {
     if plan.directory.is_some() {
         directoryd::verify(&data.join("directory"))?;
     }
-    mounts::verify(plan, data)
+    Ok(())
 }
 
 /// Seals the files that only an update changes, unless they are sealed.

@@ -1,11 +1,13 @@
 //! Labs that outlast their daemon: their record, and stopping them from outside.
 //!
 //! All data of such a lab is in its folder, apart from the files of its containers, which the
-//! engine keeps. Whatever a kill leaves there is a state that [`crate::Live::resume`] can start.
+//! engine keeps; `inventory` lists both. Whatever a kill leaves there is a state that
+//! [`crate::Live::resume`] can start.
 
 mod changes;
 mod integrity;
 mod inventory;
+mod manifest;
 mod record;
 mod snapshots;
 mod update;
@@ -23,6 +25,7 @@ pub use changes::Changes;
 pub(crate) use changes::Setting;
 pub use integrity::{Description, description, lost_name};
 pub(crate) use integrity::{SCRIPTS, seal_description};
+use inventory::Inventory;
 pub use record::{Record, Settings, State, Trial};
 pub use snapshots::Snapshot;
 pub(crate) use update::pending_settings;
@@ -76,18 +79,28 @@ impl Kept {
         }
         let record = halt_unless_stopped(&self.folder)?;
         match record.filter(|_| was_running) {
-            Some(record) => Ok([record.warnings, docker::kept::losses(&self.folder)?].concat()),
+            Some(record) => Ok(record.warnings),
             None => Ok(Vec::new()),
         }
     }
 
-    /// Checks the files of a lab that has no daemon and [is settled](Self::settle).
+    /// Checks that a lab which [is settled](Self::settle) has all parts of its inventory, and unless
+    /// it runs, that its files are sound.
     ///
     /// # Errors
-    /// A file is damaged.
+    /// A part is lost, a file is damaged, or the lab's container engine does not answer.
     pub fn verify(&self) -> Result<(), LabError> {
         let described = description(&self.folder)?;
-        integrity::verify(&described, self.folder.path()).map_err(LabError::DamagedData)
+        let data = self.folder.path();
+        let losses = Inventory::of(&self.folder, &described, data)?.losses()?;
+        if !losses.is_empty() {
+            let lab = described.lab.name;
+            return Err(LabError::Lost { lab, losses });
+        }
+        if client::is_kept(&self.folder) {
+            return Ok(());
+        }
+        integrity::verify(&described.plan, data).map_err(LabError::DamagedData)
     }
 
     /// Returns whether a restore or an update has not ended.

@@ -10,11 +10,11 @@ use lab_file::model::Lab;
 use lab_plan::Plan;
 use serde::{Deserialize, Serialize};
 
-use crate::{Backend, LabError, LabFolder, env_files};
+use crate::{Backend, LabError, LabFolder, env_files, overlays};
 
-/// The version of the format of a kept lab's folder. Format 1 has no seals, and format 2 no
-/// updates.
-const FORMAT: u32 = 3;
+/// The version of the format of a kept lab's folder. Format 1 has no seals, format 2 no
+/// updates, and format 3 no overlays.
+const FORMAT: u32 = 4;
 /// The name of the record in the folder of a lab or a snapshot.
 pub(super) const FILE: &str = "kept.json";
 /// The name to which the files that protect a lab's data are renamed when it is to be deleted.
@@ -81,6 +81,9 @@ pub struct Record {
     /// workloads decide that when a lab is built, and the data must not move when they change.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) data_machines: Option<BTreeSet<String>>,
+    /// The overlays of its machines. A machine that has one keeps it, whatever an update changes.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) overlays: overlays::Recorded,
 }
 
 impl Record {
@@ -94,6 +97,7 @@ impl Record {
             trial: None,
             environments: BTreeMap::new(),
             data_machines: None,
+            overlays: BTreeMap::new(),
         }
     }
 

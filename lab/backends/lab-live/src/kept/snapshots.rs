@@ -9,12 +9,11 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::SystemTime;
 
-use super::{Kept, integrity, inventory, record, size_of};
-use crate::{LabError, LabFolder, docker};
+use super::inventory::{FOLDERS, Inventory};
+use super::{Kept, integrity, manifest, record, size_of};
+use crate::{LabError, LabFolder, docker, overlays};
 
-/// The entries of a lab's folder that hold its data.
-const DATA: [&str; 4] = ["nodes", "arrays", "directory", "mounts"];
-/// The entries that describe it. A file comes before its seal.
+/// The entries of a lab's folder that describe it. A file comes before its seal.
 const DESCRIPTION: [&str; 5] = [
     integrity::LAB_FILE,
     "lab.yaml.seal",
@@ -93,10 +92,10 @@ impl Kept {
         self.verify()?;
         self.folder.make_private()?;
         let (snapshots, lab) = (self.folder.snapshots(), self.folder.path());
-        let sources = DATA.iter().chain(&DESCRIPTION).map(|it| lab.join(it));
+        let sources = FOLDERS.iter().chain(&DESCRIPTION).map(|it| lab.join(it));
         let saved = self.copy(sources).and_then(|copy| {
             docker::kept::save(&self.folder, &copy)?;
-            let named = inventory::write(&copy)
+            let named = manifest::write(&copy)
                 .and_then(|()| platform::create_private_folder(&snapshots))
                 .and_then(|()| durable::sync_all(&copy))
                 .and_then(|()| self.discard(name))
@@ -114,24 +113,31 @@ impl Kept {
     /// files; nothing has changed then. After a later error, the next start completes the restore.
     pub fn restore(&self, name: &str) -> Result<(), LabError> {
         let snapshot = self.folder.snapshots().join(name);
-        inventory::verify(&snapshot).map_err(LabError::DamagedSnapshot)?;
+        manifest::verify(&snapshot).map_err(LabError::DamagedSnapshot)?;
         let present = integrity::description(&self.folder)?;
         let source = self.describing(&snapshot);
-        let saved = integrity::description_in(&source, LabError::DamagedSnapshot)?;
-        integrity::verify(&saved, &snapshot).map_err(LabError::DamagedSnapshot)?;
-        docker::kept::check(&self.folder, &snapshot)?;
+        let mut saved = integrity::description_in(&source, LabError::DamagedSnapshot)?;
+        if source != snapshot {
+            // The description is the lab's, and the snapshot is older than overlays.
+            saved.record.overlays.clear();
+        }
+        let losses = Inventory::of(&self.folder, &saved, &snapshot)?.losses()?;
+        if !losses.is_empty() {
+            return Err(LabError::LostFromSnapshot(losses));
+        }
+        integrity::verify(&saved.plan, &snapshot).map_err(LabError::DamagedSnapshot)?;
         let data = all_data().map(|it| snapshot.join(it));
         let restored = self.copy(data.chain(DESCRIPTION.map(|it| source.join(it))));
         let restored = restored.and_then(|copy| {
             // What the snapshot lacks must not stay in the lab either.
-            for entry in DATA.map(|it| copy.join(it)) {
+            for entry in FOLDERS.map(|it| copy.join(it)) {
                 fs::create_dir_all(&entry).map_err(LabError::path("create", &entry))?;
             }
             saved.following(&present, None).write(&copy)?;
             self.stop()?;
             self.take_over(&copy)
         });
-        restored.and(self.remove_incomplete())
+        restored.and(self.remove_unused())
     }
 
     /// Replaces the entries of the stopped lab by those of a whole copy, as one step.
@@ -204,7 +210,7 @@ impl Kept {
     }
 
     /// Removes an incomplete copy, and the images that neither the lab nor a snapshot has.
-    fn remove_unused(&self) -> Result<(), LabError> {
+    pub(super) fn remove_unused(&self) -> Result<(), LabError> {
         self.remove_incomplete()?;
         let snapshots = fs::read_dir(self.folder.snapshots()).into_iter().flatten();
         let mut users = Vec::from_iter(snapshots.flatten().map(|it| it.path()));
@@ -217,11 +223,15 @@ impl Kept {
     /// Copies those of the `sources` that exist, and returns the incomplete copy. Owners, links and
     /// the holes of sparse files are kept, and a file system that can share blocks does.
     fn copy(&self, sources: impl IntoIterator<Item = PathBuf>) -> Result<PathBuf, LabError> {
-        let (to, sources) = (self.begin_copy()?, sources.into_iter());
+        let to = self.begin_copy()?;
+        let sources = Vec::from_iter(sources.into_iter().filter(|it| it.exists()));
+        // An overlay marks deletions with extended attributes, whose loss `--archive` ignores.
+        let has_overlays = sources.iter().any(|it| it.ends_with(overlays::FOLDER));
         let run = || {
             let mut cp = Command::new("cp");
-            cp.args(["--archive", "--reflink=auto", "--"]);
-            cp.args(sources.filter(|it| it.exists())).arg(&to);
+            cp.args(["--archive", "--reflink=auto"]);
+            cp.args(has_overlays.then_some("--preserve=xattr"));
+            cp.arg("--").args(&sources).arg(&to);
             // If this process is killed, `cp` keeps the lock for as long as it writes.
             let ended = cp.stdin(Stdio::from(self.lock.try_clone()?)).output()?;
             let errors = String::from_utf8_lossy(&ended.stderr);
@@ -238,7 +248,7 @@ impl Kept {
 }
 
 fn all_data() -> impl Iterator<Item = &'static str> {
-    DATA.into_iter().chain([docker::kept::FOLDER])
+    FOLDERS.into_iter().chain([docker::kept::FOLDER])
 }
 
 pub(super) fn is_restoring(folder: &LabFolder) -> bool {
@@ -305,14 +315,14 @@ mod tests {
     }
 
     fn write(kept: &Kept, text: &str) {
-        for entry in DATA {
+        for entry in FOLDERS {
             fs::create_dir_all(kept.folder.path().join(entry)).unwrap();
             fs::write(kept.folder.path().join(entry).join("file"), text).unwrap();
         }
     }
 
-    fn texts(kept: &Kept) -> [String; 4] {
-        DATA.map(|it| fs::read_to_string(kept.folder.path().join(it).join("file")).unwrap())
+    fn texts(kept: &Kept) -> [String; 5] {
+        FOLDERS.map(|it| fs::read_to_string(kept.folder.path().join(it).join("file")).unwrap())
     }
 
     #[test]
@@ -326,7 +336,7 @@ mod tests {
         for _ in 0..2 {
             write(&kept, "new");
             kept.restore("first").unwrap();
-            assert_eq!(texts(&kept), ["old"; 4]);
+            assert_eq!(texts(&kept), ["old"; 5]);
         }
         kept.delete("first").unwrap();
         assert!(Snapshot::all(&kept.folder).is_empty());
@@ -334,20 +344,20 @@ mod tests {
 
     #[test]
     fn a_restore_that_was_killed_at_any_entry_is_completed() {
-        for done in 0..DATA.len() {
+        for done in 0..FOLDERS.len() {
             let root = tempfile::tempdir().unwrap();
             let kept = lab_with(root.path(), "old");
             let lab = kept.folder.path();
             let copy = kept
-                .copy(DATA[done..].iter().map(|it| lab.join(it)))
+                .copy(FOLDERS[done..].iter().map(|it| lab.join(it)))
                 .unwrap();
             fs::rename(copy, lab.join(RESTORING)).unwrap();
-            for entry in &DATA[done..] {
+            for entry in &FOLDERS[done..] {
                 fs::write(lab.join(entry).join("file"), "new").unwrap();
             }
-            fs::remove_dir_all(lab.join(DATA[done])).unwrap();
+            fs::remove_dir_all(lab.join(FOLDERS[done])).unwrap();
             finish_restore(&kept.folder).unwrap();
-            assert_eq!(texts(&kept), ["old"; 4]);
+            assert_eq!(texts(&kept), ["old"; 5]);
         }
     }
 

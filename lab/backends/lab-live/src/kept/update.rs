@@ -118,18 +118,21 @@ impl Kept {
     /// change.
     ///
     /// # Errors
-    /// The lab's description is damaged, this computer lacks something, or an image cannot be built
-    /// or pulled.
+    /// As for [`Self::verify`], or this computer lacks something, or an image cannot be built or
+    /// pulled.
     pub fn compare(
         &self,
         lab: &Lab,
         settings: Settings,
         preparation: &Preparation,
     ) -> Result<Update, LabError> {
-        let (present, backend) = (integrity::description(&self.folder)?, settings.backend);
+        self.verify()?;
+        let present = integrity::description(&self.folder)?;
+        let backend = settings.backend;
         let mut record = Record::new(settings);
         record.read_environments(&Plan::new(lab)?)?;
         record.data_machines = Some(present.plan.programs.data_machines.clone());
+        record.overlays.clone_from(&present.record.overlays);
         let next = Description {
             plan: record.plan(lab)?,
             lab: lab.clone(),

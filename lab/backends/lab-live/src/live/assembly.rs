@@ -81,6 +81,7 @@ pub(super) fn machines(
             has_adapters: options.expose_tun,
             has_own_directories: plan.programs.start_at_node,
             has_data: crate::local::has_data(plan),
+            is_kept: options.keeps_data,
         }));
     }
     let sender = inbox.clone();

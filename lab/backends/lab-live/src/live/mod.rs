@@ -82,7 +82,7 @@ pub use options::{Backend, LiveOptions};
 pub(crate) use publishing::ports_of;
 pub(crate) use setup::write_scripts;
 pub(crate) use stopping::longest_stop;
-pub(crate) use targets::{disk_file, iqn};
+pub(crate) use targets::{disk_file, iqn, lay_out};
 use time::Later;
 use watchers::Watcher;
 

@@ -375,7 +375,7 @@ pub(crate) fn disk_file(folder: &Path, lun: u16) -> PathBuf {
 }
 
 /// Creates the files of an array's disks, each with an empty volume; existing ones are kept.
-fn lay_out(plan: &Plan, place: usize, folder: &Path) -> std::io::Result<()> {
+pub(crate) fn lay_out(plan: &Plan, place: usize, folder: &Path) -> std::io::Result<()> {
     fs::create_dir_all(folder)?;
     for disk in plan.disks.iter().filter(|disk| disk.array == place) {
         let path = disk_file(folder, disk.lun);

@@ -57,7 +57,7 @@ impl Disk {
             name: format!("{lun} at {path}"),
             image_name: format!("{}.img", lun.replace('/', ".")),
             recorder: is_recorded.then(|| Recorder::new(file.clone(), stem.clone(), clock)),
-            formatted: Formatted::of(&stem),
+            formatted: Formatted::of_clustered(folder.path(), disk),
             write_back: (!plan.programs.has_drill).then(|| clock.real(write_back::AGE)),
             file,
             stem,

@@ -9,6 +9,7 @@
 mod changes;
 mod disk;
 mod extents;
+mod format;
 mod image;
 pub(crate) mod own;
 mod recorder;
@@ -20,15 +21,16 @@ pub(crate) mod write_back;
 
 use std::fs::{self, File};
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
-use durable::seal::{self, Damage, Seal};
 use lab_plan::Plan;
 use runtime::Clock;
 
 use crate::binds::Bind;
 use crate::ledger::{self, Ledger, LedgerEntry};
 use crate::{LabError, LabFolder};
+pub(crate) use format::Formatted;
+pub(crate) use image::remove as remove_file;
 pub(crate) use service::Mounts;
 pub(crate) use system::{OwnDiskOptions, is_root, missing};
 
@@ -132,37 +134,6 @@ impl MountPoint {
     }
 }
 
-/// The file which records that a disk has its file system. A disk is formatted once: a damaged file
-/// system must not be replaced.
-#[derive(Debug)]
-struct Formatted(PathBuf);
-
-impl Formatted {
-    fn of(disk: &Path) -> Self {
-        Self(disk.with_extension("formatted"))
-    }
-
-    fn is_set(&self) -> bool {
-        self.0.exists()
-    }
-
-    fn set(&self) -> io::Result<()> {
-        Seal::write(Seal::Whole, &self.0, b"")
-    }
-}
-
-/// Checks the own disks in the `data` of a kept lab or a snapshot, and that no disk would be
-/// formatted again.
-pub(crate) fn verify(plan: &Plan, data: &Path) -> Result<(), Damage> {
-    let mounts = data.join("mounts");
-    if disks(plan).next().is_some() {
-        Seal::Length(0).check(&mounts)?;
-    }
-    seal::verify_all(&mounts)?;
-    plan.machines()
-        .try_for_each(|it| own::verify(plan, it, &mounts.join(&it.name)))
-}
-
 /// Creates the mount points of a lab and starts its service, which reports its actions to `log`.
 /// Call it before the machines are created, because they bind the mount points.
 pub(crate) fn start(
@@ -174,15 +145,6 @@ pub(crate) fn start(
 ) -> Result<Option<Mounts>, LabError> {
     if disks(plan).next().is_none() {
         return Ok(None);
-    }
-    for disk in disks(plan) {
-        // Kept labs of format 1 have these files without a seal.
-        let formatted = Formatted::of(&MountPoint::of(folder, "", disk).directory);
-        if formatted.is_set() {
-            formatted
-                .set()
-                .map_err(LabError::path("write to", &formatted.0))?;
-        }
     }
     for member in &plan.members {
         for disk in disks(plan) {

@@ -7,17 +7,16 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use durable::seal::{self, Damage, Seal};
 use lab_plan::{Machine, Plan};
 
 use super::system::{self, Mounted, OwnDiskOptions};
-use super::{Formatted, MountPoint, changes, image, write_back};
+use super::{Formatted, MountPoint, changes, format, image, write_back};
 use crate::binds::Bind;
 use crate::ledger::Ledger;
 use crate::{LabError, LabFolder};
 
 /// The size of each file system. Its image is sparse.
-const BYTES: u64 = 8 << 30;
+pub(crate) const BYTES: u64 = 8 << 30;
 
 /// Checks that machines can have own disks here; the error has the fix.
 pub(crate) fn check() -> Result<(), String> {
@@ -48,20 +47,46 @@ pub(crate) fn binds(plan: &Plan, machine: &Machine, lab: &LabFolder) -> Vec<Bind
         .collect()
 }
 
-/// Checks the own disk of a machine, which is in `folder`.
-pub(super) fn verify(plan: &Plan, machine: &Machine, folder: &Path) -> Result<(), Damage> {
-    let named = (0..machine.software.own_disk.len()).map(|place| format!("own-{place}"));
-    let home = has_home(plan, machine).then(|| "home".to_owned());
-    for directory in named.chain(home).map(|it| folder.join(it)) {
-        let (image, formatted) = (directory.with_extension("img"), Formatted::of(&directory));
-        if image.exists() || formatted.is_set() {
-            Seal::Length(BYTES).check(&image)?;
-            Seal::Length(0).check(&formatted.0)?;
-        } else {
-            Seal::Length(0).check(&directory)?;
+/// The place of one file system of an own disk, in the folder of a lab or a snapshot.
+#[derive(Debug)]
+pub(crate) struct Stored {
+    /// What it is for, in messages.
+    pub(crate) purpose: String,
+    pub(crate) directory: PathBuf,
+    /// Whether its files are in the image beside the directory, and not in the directory.
+    pub(crate) has_image: bool,
+}
+
+/// Lists the file systems of a machine's own disk in the `data` of a kept lab or a snapshot.
+///
+/// # Errors
+/// One is in an image, which cannot be mounted here. The machine would get an empty directory.
+pub(crate) fn stored(plan: &Plan, machine: &Machine, data: &Path) -> Result<Vec<Stored>, LabError> {
+    let folder = data.join("mounts").join(&machine.name);
+    let of = |name: &str, purpose: String| {
+        let directory = folder.join(name);
+        let is_plain = fs::read_dir(&directory).is_ok_and(|mut files| files.next().is_some());
+        let has_image = directory.with_extension("img").exists()
+            || Formatted::of(&directory).is_set()
+            || (check().is_ok() && !is_plain);
+        Stored {
+            purpose,
+            directory,
+            has_image,
         }
+    };
+    let named = machine.software.own_disk.iter().enumerate();
+    let named = named.map(|(place, path)| of(&format!("own-{place}"), path.display().to_string()));
+    let had_home = has_home(plan, machine) || folder.join("home.img").exists();
+    let home = had_home.then(|| of("home", "its directory".to_owned()));
+    let all = Vec::from_iter(named.chain(home));
+    match check() {
+        Err(why) if all.iter().any(|it| it.has_image) => Err(LabError::Missing(format!(
+            "the files of {} are on an own disk: {why}",
+            machine.name
+        ))),
+        _ => Ok(all),
     }
-    seal::verify_all(folder)
 }
 
 fn has_home(plan: &Plan, machine: &Machine) -> bool {
@@ -137,15 +162,40 @@ impl OwnDisk {
         })
     }
 
+    /// Mounts a disk of a kept lab on a directory of this computer, for as long as it exists.
+    pub(crate) fn mount_at(
+        directory: PathBuf,
+        lab: &LabFolder,
+        ledger: &mut Ledger,
+    ) -> Result<Self, LabError> {
+        let point = MountPoint {
+            loop_file: directory.with_extension("img"),
+            directory: directory.clone(),
+        };
+        point.create(ledger)?;
+        let mut disk = Self {
+            points: vec![(point, directory.clone())],
+            mounted: Vec::new(),
+            has_lost_power: false,
+            options: OwnDiskOptions {
+                is_kept: true,
+                is_drilled: false,
+            },
+            lab: lab.uid().to_string(),
+        };
+        let mounted = disk.power_on().map(|()| disk);
+        mounted.map_err(LabError::path("mount a disk on", &directory))
+    }
+
     /// Mounts its file systems, unless they are mounted.
     pub(crate) fn power_on(&mut self) -> io::Result<()> {
         for (point, _) in self.points.iter().skip(self.mounted.len()) {
             let path: &Path = &point.loop_file;
             let formatted = Formatted::of(path);
-            let is_new = !formatted.is_set();
-            if is_new {
+            let blank = formatted.permit(|| format::is_blank(path, 0..u64::MAX))?;
+            if let Some(blank) = &blank {
                 image::create_anew(path)?.set_len(BYTES)?;
-                system::format(path, None, &self.lab)?;
+                system::format(blank, path, None, &self.lab)?;
             } else if self.has_lost_power || system::has_loop_device(path) {
                 // `mount` would reuse the loop device of the same file, with its dead file system.
                 let beside = path.with_extension("new");
@@ -156,9 +206,8 @@ impl OwnDisk {
                 fs::rename(beside, path)?;
             }
             let mounted = Mounted::of_own_disk(point, self.options, &self.lab)?;
-            if is_new {
-                mounted.initialize(false)?;
-                formatted.set()?;
+            if let Some(blank) = blank {
+                blank.finish(&mounted, false)?;
             }
             self.mounted.push(mounted);
         }

@@ -15,6 +15,7 @@ use lab_plan::Plan;
 use parking_lot::Mutex;
 use rhs::frames;
 use runtime::Clock;
+use runtime::mounts::linux_partition;
 use runtime::mounts::protocol::Request;
 use runtime::volumes::{Call, Coordinator, Reply};
 
@@ -22,7 +23,7 @@ use super::disk::Disk;
 use super::recorder::Recorder;
 use super::states::States;
 use super::system::{self, Mounted};
-use super::{MountPoint, changes, disks, volume_name};
+use super::{MountPoint, changes, disks, format, volume_name};
 use crate::LabFolder;
 
 /// The mount service of a lab, which runs on threads of its own.
@@ -269,14 +270,20 @@ impl Service {
         point: &MountPoint,
         owner: Option<(u32, u32)>,
     ) -> io::Result<Mounted> {
-        let is_new = !slot.disk.formatted.is_set();
-        if is_new {
-            system::format(&point.loop_file, owner, &self.lab)?;
+        let Disk {
+            file,
+            block_bytes,
+            formatted,
+            ..
+        } = &*slot.disk;
+        let blank =
+            formatted.permit(|| format::is_blank(file, linux_partition(file, *block_bytes)?))?;
+        if let Some(blank) = &blank {
+            system::format(blank, &point.loop_file, owner, &self.lab)?;
         }
         let mounted = Mounted::new(point, slot.disk.write_back, &self.lab)?;
-        if is_new {
-            mounted.initialize(owner.is_some())?;
-            slot.disk.formatted.set()?;
+        if let Some(blank) = blank {
+            blank.finish(&mounted, owner.is_some())?;
         }
         // On a shared volume a new mount loses no unsynced writes: the nodes that made them send
         // them again, unless those nodes have failed too.

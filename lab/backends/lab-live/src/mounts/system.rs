@@ -24,6 +24,7 @@ use rustix::mount::{
 };
 
 use super::MountPoint;
+use super::format::Blank;
 use super::write_back::WriteBack;
 use crate::Backend;
 
@@ -198,7 +199,12 @@ pub(super) fn detach_all(path: &Path) -> io::Result<()> {
 }
 
 /// Creates an ext4 file system. Inode tables and journal are not zeroed, which would take long.
-pub(super) fn format(file: &Path, owner: Option<(u32, u32)>, lab: &str) -> io::Result<()> {
+pub(super) fn format(
+    _: &Blank<'_>,
+    file: &Path,
+    owner: Option<(u32, u32)>,
+    lab: &str,
+) -> io::Result<()> {
     let mut extended = "nodiscard,lazy_itable_init=1,lazy_journal_init=1".to_owned();
     extended.extend(owner.map(|(user, group)| format!(",root_owner={user}:{group}")));
     let options = [

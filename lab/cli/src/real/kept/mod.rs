@@ -16,9 +16,10 @@ use lab_live::kept::{Kept, Record, Snapshot, State};
 use lab_live::{LabError, LabFolder};
 
 use super::daemon;
+use crate::arguments::units;
 use crate::arguments::variables::Variables;
-use crate::arguments::{built_in, units};
 use crate::running::show::{self, Stored};
+use crate::running::source::Source;
 use crate::running::{machine_table, requests, up};
 use crate::terminal::exit::Exit;
 use crate::terminal::format::Format;
@@ -47,6 +48,9 @@ pub(crate) struct Start {
     lab: Option<String>,
     #[command(flatten)]
     starting: Starting,
+    /// Put empty disks, overlays, containers and volumes in the place of lost ones
+    #[arg(long)]
+    accept_loss: bool,
     /// Run as the lab's daemon in this process
     #[arg(long, hide = true)]
     keep: bool,
@@ -78,6 +82,9 @@ impl Stop {
         };
         let kept = Kept::lock(&folder(&lab))?;
         stop(&kept, &lab)?;
+        if let Err(lost @ LabError::Lost { .. }) = kept.verify() {
+            output::error(&format!("warning: {lost}"));
+        }
         let (name, size) = (lab.name, show::size(lab_live::kept::size(kept.folder())));
         output::error(&format!(
             "{name} is stopped and keeps {size}; `looksalive start {name}` resumes it"
@@ -129,8 +136,10 @@ pub(super) fn settle(kept: &Kept) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Returns the command that runs a kept lab; with a `timeout`, it waits for the roles.
+/// Checks a kept lab, and returns the command that runs it; with a `timeout`, that waits for the
+/// roles.
 fn daemon_of(kept: &Kept, timeout: Option<Duration>) -> anyhow::Result<Command> {
+    kept.verify()?;
     let program = std::env::current_exe().context("cannot find the looksalive executable")?;
     let mut daemon = Command::new(program);
     daemon.args(["start", kept.folder().uid().as_str(), "--keep"]);
@@ -157,6 +166,12 @@ impl Start {
         let kept = await_lock(&lab)?;
         lab_live::docker::check_engine(kept.folder())?;
         settle(&kept)?;
+        if self.accept_loss && matches!(kept.verify(), Err(LabError::Lost { .. })) {
+            stop(&kept, &client::probe(lab.folder.clone()))?;
+            for loss in kept.accept_losses(output::error)? {
+                output::error(&format!("accepted: {loss}"));
+            }
+        }
         self.starting.ensure_runs(&kept, &client::probe(lab.folder))
     }
 }
@@ -165,6 +180,7 @@ impl Starting {
     /// Starts a lab unless it runs, and prints its state.
     fn ensure_runs(&self, kept: &Kept, lab: &Found) -> anyhow::Result<Exit> {
         if lab.answers && !kept.has_lost_containers() {
+            kept.verify()?;
             return self.report_running(lab);
         }
         if lab.is_running {
@@ -175,7 +191,6 @@ impl Starting {
 
     /// Starts a lab that has no daemon, and is settled.
     pub(super) fn start(&self, kept: &Kept) -> anyhow::Result<Exit> {
-        kept.verify()?;
         let daemon = daemon_of(kept, self.wait.then_some(self.timeout))?;
         up::launch(daemon, self.format, up::Launch::Resume)
     }
@@ -279,16 +294,16 @@ pub(crate) fn remove(folder: &Folder) -> anyhow::Result<()> {
 pub(super) fn find(word: Option<&str>, is_likely: fn(&Found) -> bool) -> Option<Found> {
     let mut labs = labs();
     if let Some(word) = word {
-        let of_file = || {
-            built_in::read(word.as_ref(), &Variables::default())
-                .ok()?
-                .lab
-        };
-        let name = match labs.iter().any(|it| it.is_named(word)) {
-            true => word.to_owned(),
-            false => of_file().map_or(word.to_owned(), |it| it.name),
-        };
-        labs.retain(|it| it.is_named(&name));
+        let is_name = labs.iter().any(|it| it.is_named(word));
+        let source = (!is_name).then(|| Source::read(word, &Variables::default()));
+        match source.flatten().map(|source| source.select(&mut labs)) {
+            None => labs.retain(|it| it.is_named(word)),
+            Some(Ok(())) => {}
+            Some(Err(why)) => {
+                output::error(&why);
+                return None;
+            }
+        }
     }
     labs.retain(|it| it.answers || is_kept(it));
     if labs.iter().filter(|it| is_likely(it)).count() == 1 {

@@ -10,6 +10,7 @@ use lab_live::kept::{Kept, Preparation, Settings, Trial, Update};
 
 use super::Starting;
 use crate::running::preview::{Outcome, Preview};
+use crate::running::source;
 use crate::running::up::{self, Launch, Up};
 use crate::terminal::exit::Exit;
 use crate::terminal::output;
@@ -50,7 +51,9 @@ pub(super) fn follow(
     if up.dry_run {
         return up.preview(&preview);
     }
+    let note_file = || source::record(kept.folder().path(), &up.file);
     if update.is_empty() {
+        note_file()?;
         return starting.ensure_runs(&kept, found);
     }
     output::error(preview.text(false).trim_end());
@@ -59,7 +62,10 @@ pub(super) fn follow(
     }
     super::stop(&kept, found)?;
     match apply(&kept, &update, &starting) {
-        Ok(Some(status)) => up::print_up(&status, up.format, began).map(|()| Exit::Good),
+        Ok(Some(status)) => {
+            note_file()?;
+            up::print_up(&status, up.format, began).map(|()| Exit::Good)
+        }
         Ok(None) => super::settle(&kept).map(|()| Exit::Interrupted),
         Err(why) => {
             output::error(&format!("{why:#}"));
@@ -84,7 +90,6 @@ pub(super) fn preparation(up: &Up) -> anyhow::Result<Preparation> {
 /// Starts a lab again that a command has stopped in vain; returns a phrase for its state.
 pub(super) fn resume_if(was_running: bool, kept: &Kept, up: &Up) -> String {
     let resume = || {
-        kept.verify()?;
         up::await_ready(
             super::daemon_of(kept, up.wait.then_some(up.timeout))?,
             Launch::Resume,
