@@ -12,7 +12,7 @@ mark() {
         on_client "echo $1 >/srv/own/mark && sync /srv/own/mark /srv/own && echo $1 >mark &&
             smbclient -N //FS1/data -c 'put mark'" &&
         "$program" cluster create "added$1" &&
-        { [ "$backend" = local ] || "$program" exec n2 -- sh -c "echo $1 >/mark"; }
+        "$program" exec n2 -- sh -c "echo $1 >/mark"
 }
 
 # has_mark NUMBER: each place has this number as its latest.
@@ -21,9 +21,15 @@ has_mark() {
         on_client "grep -x $1 /srv/own/mark &&
             smbclient -N //FS1/data -c 'get mark -' | grep -x $1" &&
         [ "$("$program" inspect | grep -o 'added[0-9]' | sort | tail -n 1)" = "added$1" ] &&
-        { [ "$backend" = local ] || "$program" exec n2 -- grep -x "$1" /mark; }
+        "$program" exec n2 -- grep -x "$1" /mark
 }
 
+# no_image_is_left ID: the lab with that id has no snapshot image and no tag.
+no_image_is_left() {
+    [ -z "$(docker images -q --filter "label=looksalive.root=$LOOKSALIVE_STATE")" ] &&
+        ! docker images | grep "looksalive-kept .*$1"
+}
+lab_id() { basename "$LOOKSALIVE_STATE"/*; }
 daemon() { cat "$LOOKSALIVE_STATE"/*/lock; }
 is_listed() { "$program" ps | grep "$1"; }
 has_only_data() {
@@ -129,9 +135,10 @@ keep_on() {
     kill -9 "$(daemon)"
     check "gc keeps the data of a saved lab" exits 0 'data stays' gc
     check "only its data is left" has_only_data
+    id=$(lab_id)
     check "down deletes a stopped lab" exits 0 'is down' down kept
     check "no container is left" test -z "$(containers)"
-    check "no image is left" test -z "$(docker images -q looksalive-snapshot)"
+    check "no image is left" no_image_is_left "$id"
 }
 
 part_kept() {

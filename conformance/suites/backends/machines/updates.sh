@@ -191,11 +191,16 @@ part_updates() {
     docker rm -f "$(containers -f name=-app)" >/dev/null
     check "stop names a container that was removed by hand" \
         exits 0 'no longer has the container of app' stop
+    check "start refuses it" exits 3 'no longer has the container of app' start
+    check "until the loss is accepted" exits 0 'is up' start --accept-loss --wait
+    check "which keeps its volume" has app 'cat /kept/note' mine
+    "$program" stop
+    id=$(lab_id)
     check "another engine is refused" refuses_another_engine
     check "down" exits 0 'is down' down updates
     check "no container is left" test -z "$(containers)"
     check "nor the volume of one that was removed by hand" \
         test -z "$(docker volume ls -qf "name=$volume")"
-    check "no image is left" test -z "$(docker images -q looksalive-snapshot)"
+    check "no image is left" no_image_is_left "$id"
     docker rmi looksalive-test-app looksalive-test-database >/dev/null || true
 }

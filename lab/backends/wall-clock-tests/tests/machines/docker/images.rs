@@ -14,14 +14,14 @@ use crate::docker::engine;
 use crate::software::{self, bench, shell};
 
 const BUSYBOX: &str = "/bin/busybox";
-const SLEEP: &str = "type: generic-application, command: sleep 600";
+pub(super) const SLEEP: &str = "type: generic-application, command: sleep 600";
 
 /// An image of the engine, until it is dropped.
-struct Image(String);
+pub(super) struct Image(pub(super) String);
 
 impl Image {
     /// `changes` are instructions of a Dockerfile, encoded for a URL.
-    fn import(name: &str, changes: &str, fill: impl Fn(&Path)) -> Self {
+    pub(super) fn import(name: &str, changes: &str, fill: impl Fn(&Path)) -> Self {
         let name = format!("looksalive-test-{name}:{}", std::process::id());
         let path = format!("/images/create?fromSrc=-&repo={name}{changes}");
         engine::send("POST", &path, &archive(fill));
@@ -48,7 +48,7 @@ fn archive(fill: impl Fn(&Path)) -> Vec<u8> {
     tar.output().unwrap().stdout
 }
 
-fn only_sleep(root: &Path) {
+pub(super) fn only_sleep(root: &Path) {
     fs::copy(BUSYBOX, root.join("bin/sleep")).expect("busybox-static is installed");
 }
 

@@ -4,6 +4,7 @@
 mod clean;
 mod engine;
 mod images;
+mod kept;
 mod machines;
 mod others;
 
@@ -17,7 +18,7 @@ pub(crate) fn all() -> Vec<Trial> {
     trials.into()
 }
 
-const TESTS: [Test; 17] = [
+const TESTS: [Test; 19] = [
     (twenty_roles::NAME, || twenty_roles::run("docker")),
     (
         "machines_get_what_the_file_says_with_an_image_and_without",
@@ -34,6 +35,14 @@ const TESTS: [Test; 17] = [
     (
         "a_missing_image_is_named_by_check_and_pulled_with_progress",
         images::a_missing_image_is_named_by_check_and_pulled_with_progress,
+    ),
+    (
+        "a_volume_is_as_it_was_after_a_restore_and_an_update",
+        kept::a_volume_is_as_it_was_after_a_restore_and_an_update,
+    ),
+    (
+        "a_pruned_container_is_refused_and_its_volume_is_salvaged",
+        kept::a_pruned_container_is_refused_and_its_volume_is_salvaged,
     ),
     ("a_test_suite_waits_for_a_lab_and_checks_it", || {
         driven::a_test_suite_waits_for_a_lab_and_checks_it("docker");

@@ -6,6 +6,7 @@
 mod addresses;
 mod applications;
 mod errors;
+mod kept;
 mod leftovers;
 mod machine;
 mod mounts;
@@ -26,6 +27,7 @@ pub(crate) fn all() -> Vec<Trial> {
         routed::TESTS,
         leftovers::TESTS,
         mounts::TESTS,
+        kept::TESTS,
     ];
     let trials = tests.into_iter().flatten().map(|it| {
         trial("nics::", *it).with_ignored_flag(is_ignored || mounts::is_impossible(it.0))

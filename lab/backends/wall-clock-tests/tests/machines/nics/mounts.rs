@@ -3,7 +3,7 @@
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::os::unix::process::CommandExt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use rhs::family;
@@ -37,6 +37,11 @@ pub(crate) fn is_impossible(test: &str) -> bool {
     match test {
         WITH_CGROUPS => lab_live::requirements::cgroups().is_err(),
         WITH_USER_NAMESPACES => !unshare.output().is_ok_and(|it| it.status.success()),
+        _ if super::kept::TESTS.iter().any(|(name, _)| *name == test) => {
+            !["/dev/fuse", "/dev/loop-control"]
+                .iter()
+                .all(|it| Path::new(it).exists())
+        }
         _ => false,
     }
 }

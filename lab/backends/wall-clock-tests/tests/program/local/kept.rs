@@ -144,3 +144,64 @@ fn start_names_a_damaged_database_and_not_an_evicted_node() {
         "{printed}"
     );
 }
+
+#[test]
+fn every_command_refuses_a_lost_disk_until_its_loss_is_accepted() {
+    let bench = Bench::new("local");
+    let lab = up(&bench);
+    does(&bench, &["cluster", "create", "added"]);
+    fs::remove_file(lab.join(DISK)).unwrap();
+    let dry_run = [&bench.up_line()[..], &["--dry-run"]].concat();
+    let update = [&bench.up_line()[..], &["--speed", "2"]].concat();
+    let all_refuse = || {
+        for command in [
+            &dry_run[..],
+            &update,
+            &["start"],
+            &["snapshot", "save", "one"],
+        ] {
+            let printed = ends_with(&bench, 3, command);
+            let is_named = printed.contains("the disk san/data") && printed.contains(DISK);
+            assert!(is_named && printed.contains("--accept-loss"), "{printed}");
+        }
+    };
+    all_refuse();
+    shown_group(&bench.json(&["inspect"]), "added");
+    assert!(does(&bench, &["stop"]).contains("the disk san/data"));
+    all_refuse();
+    assert!(!lab.join(DISK).exists());
+    does(&bench, &["start", "--accept-loss"]);
+    shown_group(&bench.json(&["inspect"]), "added");
+    assert_eq!(mark(&lab), [0; 4]);
+}
+
+#[test]
+fn a_file_names_only_the_lab_that_was_built_from_it() {
+    for backend in ["local", "sim"] {
+        let bench = Bench::new(backend);
+        fs::create_dir(bench.file("other")).unwrap();
+        for copy in ["other/small.lab.yaml", "beside.lab.yaml"] {
+            fs::write(bench.file(copy), LAB).unwrap();
+        }
+        let lab = bench.root().join(bench.up());
+        for command in [
+            &["down", "other/small.lab.yaml"][..],
+            &["down", "other/small"],
+            &["down", "beside.lab.yaml"],
+            &["restore", "one", "--lab", "other/small.lab.yaml"],
+        ] {
+            let printed = ends_with(&bench, 64, command);
+            assert!(
+                printed.contains("another file has built small"),
+                "{printed}"
+            );
+        }
+        let mut elsewhere = bench.command(&["down", "small"]);
+        let output = elsewhere.current_dir(bench.file("other")).output().unwrap();
+        assert_eq!(output.status.code(), Some(64));
+        assert!(lab.exists());
+        fs::write(bench.file("small.lab.yaml"), "half an edit").unwrap();
+        does(&bench, &["down", "other/../small.lab.yaml"]);
+        assert!(!lab.exists());
+    }
+}
