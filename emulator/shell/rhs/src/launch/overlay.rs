@@ -59,7 +59,7 @@ pub(super) fn covered() -> io::Result<Vec<PathBuf>> {
 }
 
 impl Overlays {
-    /// Returns the paths below `changes` that the machine has as mount points, and so cannot remove.
+    /// Returns the paths below `changes` that are mount points, which the machine cannot remove.
     ///
     /// # Errors
     /// This computer's root cannot be read.

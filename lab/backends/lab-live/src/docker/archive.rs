@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
 use std::fs::{self, File, Metadata, Permissions};
+use std::io::ErrorKind::{DirectoryNotEmpty, ResourceBusy};
 use std::io::{self, BufReader, BufWriter, Read, Write};
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::{FileTypeExt, MetadataExt, PermissionsExt, lchown};
@@ -66,13 +67,7 @@ pub fn save_volume(volume: &Path) -> io::Result<()> {
 /// The archive is damaged, or a file cannot be written.
 pub fn restore_volume(volume: &Path) -> io::Result<()> {
     let mut archive = tar::Archive::new(BufReader::new(File::open(archive_of(volume))?));
-    for entry in fs::read_dir(volume)? {
-        let entry = entry?;
-        match entry.file_type()?.is_dir() {
-            true => fs::remove_dir_all(entry.path())?,
-            false => fs::remove_file(entry.path())?,
-        }
-    }
+    empty(volume)?;
     let mut top = None;
     let mut directories = Vec::new();
     for entry in archive.entries()? {
@@ -109,6 +104,24 @@ pub fn restore_volume(volume: &Path) -> io::Result<()> {
 /// Returns the path of a volume's archive.
 pub(super) fn archive_of(volume: &Path) -> PathBuf {
     volume.with_added_extension("tar")
+}
+
+/// Empties a directory, except for the mount points of other volumes.
+fn empty(directory: &Path) -> io::Result<()> {
+    for entry in fs::read_dir(directory)? {
+        let entry = entry?;
+        let path = entry.path();
+        let removed = match entry.file_type()?.is_dir() {
+            true => empty(&path).and_then(|()| fs::remove_dir(&path)),
+            false => fs::remove_file(&path),
+        };
+        match removed {
+            // A directory stays full only if it leads to a mount point.
+            Err(error) if [ResourceBusy, DirectoryNotEmpty].contains(&error.kind()) => {}
+            removed => removed?,
+        }
+    }
+    Ok(())
 }
 
 fn append(

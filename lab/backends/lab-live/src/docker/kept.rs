@@ -36,8 +36,8 @@ pub(super) struct Origin {
     pub(super) is_created: bool,
     /// The paths of the volumes that have an archive.
     pub(super) volumes: Vec<PathBuf>,
-    /// The volumes of the container, which outlast it if it is pruned. Labs before format 4 have not
-    /// recorded them.
+    /// The volumes of the container, which outlast it if it is pruned. Labs before format 4 have
+    /// not recorded them.
     #[serde(default)]
     pub(super) volume_names: Volumes,
 }
@@ -148,8 +148,8 @@ pub(crate) fn save(lab: &LabFolder, to: &Path) -> Result<(), LabError> {
     write(to, &save_machines(lab, origins, to)?)
 }
 
-/// Writes the containers of a stopped lab into the folder `to`, such that the `damaged` machines get
-/// a new one with all that is left of the old.
+/// Writes the containers of a stopped lab into the folder `to`, such that the `damaged` machines
+/// get a new one with all that is left of the old.
 pub(crate) fn salvage(
     lab: &LabFolder,
     plan: &Plan,

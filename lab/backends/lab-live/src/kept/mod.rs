@@ -84,8 +84,8 @@ impl Kept {
         }
     }
 
-    /// Checks that a lab which [is settled](Self::settle) has all parts of its inventory, and unless
-    /// it runs, that its files are sound.
+    /// Checks that a lab which [is settled](Self::settle) has all parts of its inventory, and
+    /// unless it runs, that its files are sound.
     ///
     /// # Errors
     /// A part is lost, a file is damaged, or the lab's container engine does not answer.

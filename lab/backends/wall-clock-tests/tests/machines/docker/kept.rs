@@ -9,9 +9,10 @@ use crate::docker::engine;
 use crate::docker::images::{Image, SLEEP, only_sleep};
 use crate::software::{bench, shell, succeeds};
 
-/// Imports a version of an image whose volume has a file.
+/// Imports a version of an image whose volume has a file, and another volume in it.
 fn image(name: &str, version: &str) -> Image {
-    Image::import(name, "&changes=VOLUME+/var/db", |root: &Path| {
+    let volumes = "&changes=VOLUME+/var/db&changes=VOLUME+/var/db/wal";
+    Image::import(name, volumes, |root: &Path| {
         only_sleep(root);
         for tool in "sh cat chmod chown ls rm stat".split(' ') {
             symlink("sleep", root.join("bin").join(tool)).unwrap();
@@ -44,12 +45,12 @@ pub(crate) fn a_volume_is_as_it_was_after_a_restore_and_an_update() {
     bench.up();
     assert_eq!(
         shell(&bench, "n1", read).unwrap(),
-        "new rows 70:71 70:71 700"
+        "new rows wal 70:71 70:71 700"
     );
     succeeds(&bench, &["restore", "one"]);
     assert_eq!(
         shell(&bench, "n1", read).unwrap(),
-        "old rows 70:71 70:71 700"
+        "old rows wal 70:71 70:71 700"
     );
     succeeds(&bench, &["down", &uid]);
     assert_eq!(tags_of(&uid), 0);
