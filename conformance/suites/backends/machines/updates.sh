@@ -66,13 +66,16 @@ has_every_row() {
     [ -z "$(comm -23 "$folder/expected" "$folder/found")" ]
 }
 
+# The lock of a stopped lab has the id of a process that has ended.
+kills_daemon() { grep -qs "$(lab_id)" "/proc/$(daemon)/cmdline" && kill -9 "$(daemon)"; }
+
 # kills_up ROUND: kills `up` at a drawn moment, in some rounds with the lab's daemon.
 kills_up() {
     moment=$(awk "BEGIN { srand(${SEED:-1} * 100 + $1); print rand() * $update_seconds }")
     with_lab exec "$program" >/dev/null 2>&1 &
     sleep "$moment"
     kill -9 $! 2>/dev/null || true
-    [ $(($1 % 4)) = 0 ] || pkill -9 -f "^[^ ]* start .* --keep|^[^ ]* up $files/.* --keep" || true
+    [ $(($1 % 4)) = 0 ] || kills_daemon || true
     wait $! 2>/dev/null || true
     echo "    killed after $moment of $update_seconds s"
 }
