@@ -8,9 +8,9 @@
 //! lab, and [`serve`], its daemon.
 //!
 //! Machines are processes (`local`) or containers (`docker`), and `boot` runs their own commands.
-//! `kept` stops, saves and restores labs (decision 0113), `ports` publishes ports, `mounts` mounts
-//! clustered and own disks, `external` prepares arrays that are not ours, and `capture` records
-//! frames.
+//! `kept` stops, saves and restores labs (decisions 0113 and 0125), and `overlays` stores the
+//! files of their machines on `local`. `ports` publishes ports, `mounts` mounts clustered and own
+//! disks, `external` prepares arrays that are not ours, and `capture` records frames.
 
 mod binds;
 mod boot;

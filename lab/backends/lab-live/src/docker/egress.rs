@@ -10,7 +10,7 @@ use std::path::PathBuf;
 use bollard::models::ContainerCreateBody;
 use nic::egress::{EngineNetwork, HOST_NAME};
 
-use super::engine::Engine;
+use super::engine::{Engine, WithVolumes};
 use super::start::Bodies;
 use super::{Docker, container_name, user};
 use crate::ledger::{Ledger, LedgerEntry};
@@ -105,10 +105,10 @@ fn trial(mut body: ContainerCreateBody, lab: &LabFolder, user: String) -> Contai
 
 fn run(engine: &Engine, name: &str, body: ContainerCreateBody) -> Result<(), LabError> {
     // A killed lab may have left one.
-    engine.remove(name)?;
+    engine.remove(name, WithVolumes::Yes)?;
     engine.create(name, body)?;
     let ran = engine.start(name).and_then(|()| engine.wait(name));
-    engine.remove(name).and(ran)
+    engine.remove(name, WithVolumes::Yes).and(ran)
 }
 
 /// Checks that the lab's networks leave the engine's subnet, name servers and host reachable.

@@ -54,6 +54,13 @@ pub(crate) struct Nature {
     pub(crate) limits_processors: bool,
 }
 
+/// Whether the anonymous volumes of a container are removed with it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum WithVolumes {
+    Yes,
+    No,
+}
+
 impl Engine {
     /// Connects to the first engine that answers.
     ///
@@ -219,10 +226,10 @@ impl Engine {
     }
 
     /// Removes a container by force; does nothing if it is gone.
-    pub(crate) fn remove(&self, id: &str) -> Result<(), LabError> {
+    pub(crate) fn remove(&self, id: &str, volumes: WithVolumes) -> Result<(), LabError> {
         let options = RemoveContainerOptionsBuilder::default()
             .force(true)
-            .v(true)
+            .v(volumes == WithVolumes::Yes)
             .build();
         let removed = self.docker.remove_container(id, Some(options));
         // 409: its removal is already in progress.

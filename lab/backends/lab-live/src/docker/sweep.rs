@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::thread;
 use std::time::Duration;
 
-use super::engine::Engine;
+use super::engine::{Engine, WithVolumes};
 use super::image::Image;
 use super::listing::Listed;
 use super::{IMAGE_LABEL, LAB_LABEL, ROOT_LABEL, container_name, image_ledger, in_parallel, tags};
@@ -64,7 +64,7 @@ pub(super) fn remove_containers(
         if left.is_empty() {
             return Ok(());
         }
-        in_parallel(left, |it| engine.remove(&it.id))?;
+        in_parallel(left, |it| engine.remove(&it.id, WithVolumes::Yes))?;
         thread::sleep(Duration::from_millis(10));
     }
     let what = format!("remove the containers of lab {lab}");

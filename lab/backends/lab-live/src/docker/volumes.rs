@@ -9,8 +9,8 @@ use std::path::{Path, PathBuf};
 
 use bollard::models::{ContainerCreateBody, HealthConfig, HostConfig, Mount, MountType};
 
-use super::engine::Engine;
-use super::{LAB_LABEL, ROOT, ROOT_LABEL, archive, container_name, inject, spec};
+use super::engine::{Engine, WithVolumes};
+use super::{LAB_LABEL, ROOT, ROOT_LABEL, archive, container_name, inject, spec, sweep};
 use crate::{LabError, LabFolder};
 
 /// The directory below which the container has the volumes and their archives.
@@ -77,13 +77,29 @@ impl Copier<'_> {
             arguments.push(format!("--{verb}-volume={}", directory.display()));
         }
         // No machine has a dot in its name.
-        let name = container_name(self.lab.uid(), &format!("{}.volumes", self.machine));
+        let part = format!("{}.volumes", self.machine);
+        let name = container_name(self.lab.uid(), &part);
         // That of a killed command may still be at work.
-        self.engine.remove(&name)?;
+        if sweep::machines(self.engine, self.lab.uid())?.contains(&part) {
+            self.remove(&name)?;
+        }
         self.engine.create(&name, self.body(arguments, mounts)?)?;
         let what = format!("{verb} the volumes of {}", self.machine);
         let ended = self.engine.run_to_end(&what, &name);
-        ended.and(self.engine.remove(&name))
+        ended.and(self.remove(&name))
+    }
+
+    /// Removes the container, and the volumes that the engine has made for it because the image
+    /// declares them. Left to itself, Podman would also remove those of a pruned container.
+    fn remove(&self, name: &str) -> Result<(), LabError> {
+        let volumes = self.engine.volumes(name)?;
+        let copied = volumes
+            .iter()
+            .filter(|(path, _)| path.starts_with(DIRECTORY));
+        let copied = Vec::from_iter(copied.map(|(_, volume)| volume));
+        self.engine.remove(name, WithVolumes::No)?;
+        let mut own = volumes.values().filter(|volume| !copied.contains(volume));
+        own.try_for_each(|volume| self.engine.remove_volume(volume))
     }
 
     fn body(
