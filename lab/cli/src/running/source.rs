@@ -39,9 +39,13 @@ impl Source {
     /// Reads the lab file or built-in lab that a word names, if it names one.
     pub(crate) fn read(word: &str, variables: &Variables) -> Option<Self> {
         let checked = built_in::read(word.as_ref(), variables).ok()?;
-        Some(Self {
+        let file = built_in::file_of(word.as_ref());
+        // A program may have the name of the lab that tests it.
+        let extension = file.as_deref().and_then(Path::extension);
+        let is_yaml = extension.is_some_and(|it| it == "yaml" || it == "yml");
+        (checked.lab.is_some() || is_yaml).then(|| Self {
             word: word.to_owned(),
-            file: built_in::file_of(word.as_ref()),
+            file,
             lab: checked.lab,
         })
     }

@@ -205,3 +205,12 @@ fn a_file_names_only_the_lab_that_was_built_from_it() {
         assert!(!lab.exists());
     }
 }
+
+#[test]
+fn a_program_with_the_name_of_a_lab_is_not_its_file() {
+    let bench = Bench::new("sim");
+    let lab = bench.root().join(bench.up());
+    fs::write(bench.file("small"), "#!/bin/sh\n").unwrap();
+    does(&bench, &["down", "small"]);
+    assert!(!lab.exists());
+}
