@@ -12,6 +12,7 @@ use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::{FileTypeExt, MetadataExt, PermissionsExt, lchown};
 use std::path::{Component, Path, PathBuf};
 
+use rustix::buffer::spare_capacity;
 use rustix::fs::{AtFlags, CWD, FileType, Mode, Timespec, Timestamps, XattrFlags};
 use rustix::io::Errno;
 use tar::{Builder, Entry, EntryType, Header};
@@ -157,21 +158,20 @@ fn header_of(metadata: &Metadata, kind: EntryType) -> Header {
 /// Returns the extended attributes of a file as records of an archive.
 fn attributes(path: &Path) -> io::Result<BTreeMap<String, String>> {
     let mut records = BTreeMap::new();
-    match rustix::fs::llistxattr(path, &mut [0_u8; 0][..]) {
-        Ok(0) | Err(Errno::NOTSUP) => return Ok(records),
+    let mut names = Vec::with_capacity(ATTRIBUTE_BYTES_MAX);
+    match rustix::fs::llistxattr(path, spare_capacity(&mut names)) {
+        Err(Errno::NOTSUP) => return Ok(records),
         listed => listed?,
     };
-    let mut buffer = vec![0_u8; ATTRIBUTE_BYTES_MAX];
-    let length = rustix::fs::llistxattr(path, buffer.as_mut_slice())?;
-    let names = buffer[..length].to_vec();
     let is_kept = |name: &&[u8]| {
         let mut prefixes = KEPT_ATTRIBUTES.iter();
         prefixes.any(|prefix| name.starts_with(prefix.as_bytes()))
     };
     for name in names.split(|byte| *byte == 0).filter(is_kept) {
-        let length = rustix::fs::lgetxattr(path, name, buffer.as_mut_slice())?;
+        let mut value = Vec::with_capacity(ATTRIBUTE_BYTES_MAX);
+        rustix::fs::lgetxattr(path, name, spare_capacity(&mut value))?;
         let key = format!("{HEX_ATTRIBUTE}{}", hex::encode(name));
-        records.insert(key, hex::encode(&buffer[..length]));
+        records.insert(key, hex::encode(value));
     }
     Ok(records)
 }
