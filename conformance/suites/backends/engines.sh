@@ -25,22 +25,23 @@ ip link set lo up
 files=$folder/files port=15432
 mkdir "$files"
 cp "$(command -v busybox)" "$files"
+socket=unix://$folder/engine.sock
+export DOCKER_HOST="$socket"
 # shellcheck source=conformance/suites/backends/machines/updates.sh
 . "$here/machines/updates.sh"
-export DOCKER_HOST="unix://$folder/engine.sock"
 
 start_podman() {
     needs podman podman
     export CONTAINERS_CONF="$folder/containers.conf"
     printf '[containers]\ndefault_ulimits=[]\n[engine]\n%s\n%s\nruntime="runc"\ntmp_dir="%s"\n' \
         'cgroup_manager="cgroupfs"' 'events_logger="file"' "$folder/tmp" >"$CONTAINERS_CONF"
-    podman --root "$folder/data" --runroot "$folder/run" system service --time 0 "$DOCKER_HOST" \
+    podman --root "$folder/data" --runroot "$folder/run" system service --time 0 "$socket" \
         >"$folder/engine.log" 2>&1 &
     running="$running $!"
     # Podman leaves its storage mounted.
     trap '"$program" down engines >/dev/null 2>&1 || true; umount -l "$folder/data/overlay" || true
     remove_labs' EXIT
-    docker() { podman --url "$DOCKER_HOST" "$@"; }
+    docker() { podman --url "$socket" "$@"; }
 }
 
 start_containerd() {
@@ -57,7 +58,7 @@ start_containerd() {
         --root "$folder/store" --state "$folder/run" >"$folder/containerd.log" 2>&1 &
     store=$!
     within 60 test -S "$folder/containerd.sock"
-    dockerd --config-file "$folder/daemon.json" --host "$DOCKER_HOST" --data-root "$folder/data" \
+    dockerd --config-file "$folder/daemon.json" --host "$socket" --data-root "$folder/data" \
         --containerd "$folder/containerd.sock" --exec-root "$folder/exec" \
         --pidfile "$folder/engine.pid" --bridge none --iptables=false --ip6tables=false \
         --ip-masq=false --userland-proxy=false >"$folder/engine.log" 2>&1 &

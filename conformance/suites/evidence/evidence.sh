@@ -26,7 +26,7 @@ LOOKSALIVE_STATE=$of_stand_in "$program" down stand-in >/dev/null 2>&1 || true; 
 
 "$program" import --subject cluster.yaml --test-plan --no-clients | sed '/^scenario:/q' >plan.yaml
 echo '  - { do: move, role: db, to: srv2, expect: { role: db, is: online } }' >>plan.yaml
-cp "$checkout/fixtures/samples/listing.txt" .
+cp "${checkout:?}/fixtures/samples/listing.txt" .
 cat >one.lab.yaml <<'END'
 lab: 6
 name: one

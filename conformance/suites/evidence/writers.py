@@ -223,8 +223,8 @@ def targets(writer: Writer, outputs: list[Output]) -> Iterator[tuple[Output, Pat
         # The user asks `--force` to replace an edited file.
         elif output.writer.is_evidence or "--force" not in writer.line:
             for file in files(output.folder):
-                sort = file.suffix + str(output.writer.is_evidence) + str(output.writer.is_folder)
-                sort = sort if output.writer.is_folder else output.writer.line
+                in_folder = f"{file.suffix} {output.writer.is_evidence}"
+                sort = in_folder if output.writer.is_folder else output.writer.line
                 if sort not in seen:
                     seen.add(sort)
                     yield output, file.relative_to(output.folder)
@@ -269,8 +269,8 @@ def main() -> int:
             count += 1
             if found:
                 failures += 1
-                print(f"`{writer.line}` over {target} of `{output.writer.line}`:", *found, sep="\n  ")
-                print(ended.printed[-600:], flush=True)
+                print(f"`{writer.line}` over {target} of `{output.writer.line}`:")
+                print(*found, ended.printed[-600:], sep="\n", flush=True)
     print(f"{count - failures} passed, {failures} failed")
     return 1 if failures else 0
 
