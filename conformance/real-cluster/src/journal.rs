@@ -19,6 +19,7 @@ use serde_json::Value;
 
 use crate::operation::{Member, RemoteOperation};
 pub(crate) use identity::Identity;
+pub use search::all_ledgers;
 pub(crate) use search::{Ledgers, find, root, usual_folder};
 
 const ENTRIES: &str = "ledger.ndjson";

@@ -51,6 +51,7 @@ mod tests;
 
 pub use error::Error;
 pub use factory::{Remote, take_all_back};
+pub use journal::all_ledgers;
 pub use leftovers::Leftovers;
 pub use lock::{LOCK_TIME, operator};
 pub use rehearsal::Forecast;

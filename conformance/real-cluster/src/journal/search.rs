@@ -33,6 +33,27 @@ pub(crate) fn root() -> Result<PathBuf, String> {
     Ok(state.join("clusters"))
 }
 
+/// Returns the files of all ledgers of this account on this machine, whatever their cluster.
+///
+/// # Errors
+/// Their folder cannot be read.
+pub fn all_ledgers() -> io::Result<Vec<PathBuf>> {
+    // Without a state folder, no run has been able to write one.
+    let folders = root().map_or(Ok(Vec::new()), |it| folders_in(&it))?;
+    Ok(folders.iter().map(|it| it.join(ENTRIES)).collect())
+}
+
+/// Returns the folders that have a ledger, in order.
+fn folders_in(root: &Path) -> io::Result<Vec<PathBuf>> {
+    let entries = unless_absent(fs::read_dir(root))?.into_iter().flatten();
+    let mut folders: Vec<PathBuf> = entries
+        .map(|it| Ok(it?.path()))
+        .collect::<io::Result<_>>()?;
+    folders.retain(|it| it.join(ENTRIES).exists());
+    folders.sort();
+    Ok(folders)
+}
+
 /// Returns the folder that a new ledger gets, unless it has that of another cluster.
 pub(crate) fn usual_folder(root: &Path, file: &RealCluster) -> PathBuf {
     let first = file.nodes.iter().map(|(_, destination)| destination).min();
@@ -153,11 +174,7 @@ struct Stored {
 impl Stored {
     fn all(root: &Path, usual: &Path) -> io::Result<Vec<Self>> {
         let mut all = Vec::new();
-        for entry in unless_absent(fs::read_dir(root))?.into_iter().flatten() {
-            let folder = entry?.path();
-            if !folder.join(ENTRIES).exists() {
-                continue;
-            }
+        for folder in folders_in(root)? {
             // Entries that cannot be read place nothing. Their rollback reports the error.
             let mut entries = entries(&folder.join(ENTRIES)).unwrap_or_default();
             let mut nodes = BTreeSet::new();

@@ -7,12 +7,12 @@ use crate::terminal::exit::Exit;
 use crate::terminal::format::Format;
 use crate::terminal::output;
 
-/// Removes what killed labs have left behind.
-pub(crate) fn gc(format: Format) -> anyhow::Result<Exit> {
+/// Removes what killed labs have left behind. `has_ledgers` says that a real cluster has leftovers.
+pub(crate) fn gc(format: Format, has_ledgers: bool) -> anyhow::Result<Exit> {
     let collected = lab_live::collect(&lab_live::roots());
     let text = match format {
         Format::Json => format!("{:#}\n", document(&collected)),
-        Format::Text => render(&collected),
+        Format::Text => render(&collected, has_ledgers),
     };
     output::print(&text)?;
     let kept = collected.labs.iter().any(|it| it.kept.is_some());
@@ -41,7 +41,7 @@ fn document(collected: &Collected) -> Value {
     })
 }
 
-fn render(collected: &Collected) -> String {
+fn render(collected: &Collected, has_ledgers: bool) -> String {
     let line = |it: &lab_live::Removed| {
         if let Some(why) = &it.kept {
             return format!("{} stays: {why}\n", it.uid);
@@ -59,7 +59,7 @@ fn render(collected: &Collected) -> String {
         1 => lines.push_str("removed 1 image\n"),
         images => lines.push_str(&format!("removed {images} images\n")),
     }
-    if lines.is_empty() && collected.errors.is_empty() {
+    if lines.is_empty() && collected.errors.is_empty() && !has_ledgers {
         lines.push_str("nothing was left behind\n");
     }
     lines

@@ -3,7 +3,7 @@
 use std::io::{self, IsTerminal};
 use std::time::Duration;
 
-use anyhow::{Error, bail};
+use anyhow::{Context, Error, bail};
 use lab_file::RealCluster;
 use real_cluster::{Leftovers, Rollback, Services};
 use serde_json::json;
@@ -12,6 +12,19 @@ use super::subject::print;
 use crate::terminal::exit::Exit;
 use crate::terminal::format::Format;
 use crate::terminal::output;
+
+/// Names the ledgers that a `gc` without a cluster cannot roll back. Returns whether there are any.
+pub(super) fn name_ledgers() -> anyhow::Result<bool> {
+    let ledgers = real_cluster::all_ledgers().context("cannot look for the ledgers of clusters")?;
+    for ledger in &ledgers {
+        output::error(&format!(
+            "{} has changes to a real cluster. Unless its test is still running, roll them back \
+             with `looksalive gc --cluster NAME` or `--subject FILE`",
+            ledger.display()
+        ));
+    }
+    Ok(!ledgers.is_empty())
+}
 
 /// Rolls back the changes of a killed run. At a terminal it asks first, unless `is_agreed`.
 pub(super) fn run(

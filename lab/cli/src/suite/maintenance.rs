@@ -95,7 +95,7 @@ impl Gc {
             Some(name) => {
                 subject::with(&name, |it| gc::run(it, self.format, self.dry_run, self.yes))
             }
-            None => real::gc(self.format),
+            None => real::gc(self.format, gc::name_ledgers()?),
         }
     }
 }

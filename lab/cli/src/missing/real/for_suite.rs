@@ -19,7 +19,7 @@ pub(crate) fn doctor(_: Option<Backend>, _: Format) -> anyhow::Result<Exit> {
     refuse("the simulator needs nothing, but `doctor --backend`")
 }
 
-pub(crate) fn gc(format: Format) -> anyhow::Result<Exit> {
+pub(crate) fn gc(format: Format, _has_ledgers: bool) -> anyhow::Result<Exit> {
     let mut removed = Vec::new();
     // The whole program may have built labs with data below the same roots.
     let has_data = |it: &Folder| it.built().exists() || it.record().exists();

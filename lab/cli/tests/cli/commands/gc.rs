@@ -1,4 +1,4 @@
-//! `gc` against a mock container engine.
+//! `gc` without a cluster, against a mock container engine.
 
 use std::fs;
 use std::io::{BufRead, BufReader, Write};
@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex};
 
 use serde_json::{Value, json};
 
-use super::command;
+use super::{command, text};
 
 const LAB: &str = "0000000000000000000000ABCD";
 
@@ -97,4 +97,25 @@ fn gc_removes_what_labs_have_made_in_any_state_and_nothing_that_only_has_their_l
 #[test]
 fn gc_fails_if_the_engine_does_not_list_its_containers() {
     assert_eq!(gc(None).0, 3);
+}
+
+#[test]
+fn the_ledger_of_a_real_cluster_is_named_and_stays() {
+    let state = tempfile::tempdir().unwrap();
+    let gc = || {
+        let mut gc = command(&["gc"]);
+        let socket = state.path().join("no-engine");
+        gc.env("DOCKER_HOST", format!("unix://{}", socket.display()))
+            .env("LOOKSALIVE_STATE", state.path())
+            .env("XDG_STATE_HOME", state.path());
+        gc.output().unwrap()
+    };
+    assert_eq!(text(&gc().stdout), "nothing was left behind\n");
+    let ledger = state.path().join("clusters/clu7-srv1/ledger.ndjson");
+    fs::create_dir_all(ledger.parent().unwrap()).unwrap();
+    fs::write(&ledger, "").unwrap();
+    let output = gc();
+    assert_eq!(text(&output.stdout), "");
+    assert!(text(&output.stderr).contains(ledger.to_str().unwrap()));
+    assert!(ledger.exists());
 }
