@@ -1,7 +1,7 @@
 //! Decides whether a cluster has finished reacting to the faults and actions so far.
 //!
 //! A cluster has settled when every fault is detected or its detection time has passed
-//! ([`detection`]), and no regroup, arbitration, restart or move is pending. Until then its state
+//! (`detection`), and no regroup, arbitration, restart or move is pending. Until then its state
 //! may not reflect the latest fault. The answer comes from the log and the nodes' snapshots, so it
 //! is the same on every backend.
 
