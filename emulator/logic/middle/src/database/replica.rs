@@ -115,9 +115,17 @@ pub fn promise(tag: PaxosTag, agreed: Option<&Update>) -> WitnessLog {
 
 /// Returns whether a witness share records an update that a replica has neither applied nor
 /// prepared.
+///
+/// A later view sends a prepared update again under a new key, and the holder of the share may end
+/// before it has written that. An update of a later view in the same place counts too, because its
+/// sender knew of the earlier one if that could have been committed.
 #[must_use]
 pub fn is_behind(tag: PaxosTag, agreed: Option<&Update>, file: &WitnessLog) -> bool {
-    file.tag > tag && *file != promise(tag, agreed)
+    let own = promise(tag, agreed);
+    let mut keys = own.update.iter().zip(file.update);
+    let is_sent_again =
+        keys.any(|(own, noted)| own.number == noted.number && own.epoch > noted.epoch);
+    file.tag > tag && *file != own && !(is_sent_again && own.tag >= file.tag)
 }
 
 impl Replica {

@@ -3,7 +3,7 @@
 use base::{PaxosTag, QuorumState, WitnessLog};
 
 use super::rig::{FIRST, Rig, moved, set, tag_after};
-use crate::database::{Input, Output};
+use crate::database::{Input, Output, is_behind, promise};
 
 fn remembers(rig: &mut Rig, log: WitnessLog) {
     rig.tell(Input::ShareRemembers { log: Some(log) });
@@ -59,4 +59,19 @@ fn a_node_that_lost_the_share_and_quorum_with_it_agrees_to_nothing() {
         rig.emitted(&Output::Prepared { number: 1 }),
         "quorum is back"
     );
+}
+
+#[test]
+fn a_replica_is_not_behind_if_a_later_view_has_sent_the_update_again() {
+    let sent_in = |epoch| {
+        let mut update = set(1, 7);
+        update.key.epoch = epoch;
+        update
+    };
+    let file = promise(FIRST, Some(&sent_in(5)));
+    assert!(is_behind(FIRST, None, &file));
+    assert!(is_behind(FIRST, Some(&sent_in(4)), &file));
+    assert!(!is_behind(FIRST, Some(&sent_in(5)), &file));
+    assert!(!is_behind(FIRST, Some(&sent_in(6)), &file));
+    assert!(is_behind(FIRST, Some(&sent_in(6)), &committed(file.tag)));
 }
