@@ -130,6 +130,7 @@ mod tests {
                 authority: 0,
                 joins_only: false,
                 clears_quarantine: false,
+                opening: std::time::Duration::ZERO,
                 preferred: false,
             }
         };

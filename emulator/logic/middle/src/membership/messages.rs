@@ -31,6 +31,8 @@ pub struct Gossip {
     pub(super) clears_quarantine: bool,
     /// The sender is at PreferredSite according to its own replica.
     pub(super) preferred: bool,
+    /// The sender's timeout of the opening stage, which differs if its replica has missed a change.
+    pub(super) opening: Duration,
 }
 
 /// A membership datagram. Each is retransmitted every tick until it takes effect.
@@ -136,6 +138,7 @@ pub enum Output {
 
 wire::codec!(struct Gossip {
     incarnation, reachable, heard, active, authority, joins_only, clears_quarantine, preferred,
+    opening,
 });
 wire::codec!(enum Message {
     0 = Gossip { epoch, gossip },

@@ -131,6 +131,7 @@ impl Membership {
             joins_only: !self.active && self.joins_only(cx),
             clears_quarantine: !self.active && cx.facts.start == StartMode::ClearQuarantine,
             preferred: cx.facts.settings.preferred_nodes().contains(me),
+            opening: cx.facts.settings.regroup.opening,
         };
         self.gossip.insert(me, gossip);
         Message::Gossip {
@@ -244,8 +245,7 @@ impl Membership {
             self.timers.clear(Timer::Tick);
             return self.rearm_join(cx);
         }
-        let awaits_forming = !self.proposes(cx) && !self.gossip.values().any(|row| row.active);
-        let stage = cx.facts.settings.regroup.closing(awaits_forming);
+        let stage = self.closing_timeout(cx);
         self.arm(cx, Timer::Stage, stage);
         let (epoch, from) = (self.epoch, self.gossip.keys().copied().collect());
         let step = Diagnostic::GossipHeard { epoch, from };
@@ -278,6 +278,20 @@ impl Membership {
         self.tick(cx, out);
         let next = view;
         out.push(Output::Repair { next, members });
+    }
+
+    /// Returns the timeout of the closing stage.
+    ///
+    /// A node that waits for another to form the cluster allows the longest opening stage of any
+    /// node. The coordinator may have another timeout, or wait for a node whose eviction it missed,
+    /// and each new round would restart that wait.
+    fn closing_timeout(&self, cx: &Context<'_>) -> Duration {
+        let stage = cx.facts.settings.regroup.stage;
+        if self.proposes(cx) || self.gossip.values().any(|row| row.active) {
+            return stage;
+        }
+        let openings = self.gossip.values().map(|row| row.opening);
+        openings.fold(stage, Duration::max)
     }
 
     /// Promises to join the new view once the old view's multicasts are repaired. The promise must

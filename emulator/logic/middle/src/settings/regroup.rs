@@ -73,20 +73,6 @@ impl Regroup {
         self.tick * 10 / 3
     }
 
-    /// Returns the timeout of the closing stage, in which a coordinator proposes the new
-    /// membership.
-    ///
-    /// A node that waits for another to form the cluster (`awaits_forming`) allows a whole opening
-    /// stage. The coordinator may be waiting for a node whose eviction it missed, and each new
-    /// round would restart that wait.
-    pub(crate) fn closing(&self, awaits_forming: bool) -> Duration {
-        if awaits_forming {
-            self.stage.max(self.opening)
-        } else {
-            self.stage
-        }
-    }
-
     /// Returns how long an active node may lack quorum if it does not arbitrate for a witness.
     #[must_use]
     pub fn undecided_max(self) -> Duration {
