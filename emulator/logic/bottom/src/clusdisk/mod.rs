@@ -69,7 +69,7 @@ pub struct Clusdisk {
     next_io: u64,
     flights: BTreeMap<IoId, DiskId>,
     disks: BTreeMap<DiskId, Disk>,
-    /// The disks whose fact says that they are held.
+    /// The disks that are held and defended.
     held: SharedMap<DiskId, ()>,
     deadlines: Deadlines<DiskId>,
 }
@@ -122,7 +122,9 @@ impl Clusdisk {
         let fact = disk.fact();
         let (requests, outputs) = disk.take();
         self.deadlines.set(id, disk.deadline());
-        match (before.held, fact.held) {
+        // A disk whose release is stuck is no longer checked, so nothing is known of its holder.
+        let is_defended = fact.held && !disk.has_stuck_release();
+        match (self.held.contains_key(&id), is_defended) {
             (false, true) => self.held.insert(id, ()),
             (true, false) => self.held.remove(&id),
             _ => None,
