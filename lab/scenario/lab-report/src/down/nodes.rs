@@ -149,6 +149,15 @@ impl Nodes<'_> {
         let Some(newest) = snapshots().max_by_key(|snapshot| snapshot.tag) else {
             return false;
         };
+        // A node that was added, but has never been a member, only joins.
+        let is_newcomer = |node| {
+            self.settings
+                .get(&node)
+                .is_some_and(|it| it.newcomers.contains(node))
+        };
+        if nodes.iter().all(is_newcomer) {
+            return false;
+        }
         // The witness may refuse them if another node has a newer database.
         let is_outdated = self
             .history
