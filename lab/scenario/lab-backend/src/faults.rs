@@ -10,6 +10,7 @@ use std::mem::discriminant;
 use base::{EntryName, EntryScript, EntryScripts, NodeId, NodeSet, ResourceId};
 use lab_environment::script::{Behaviour, Scope};
 use lab_environment::{Fault, FaultId, MachineFault, net, storage};
+use lab_file::model::DatabaseDamage;
 use lab_plan::Plan;
 use middle::settings::Witness;
 use top::restype::Runner;
@@ -198,6 +199,9 @@ fn begin_machine_fault(
                 machine.restores = false;
             }
             lab.control(node, MachineCommand::DamageDatabase(damage))?;
+            if matches!(damage, DatabaseDamage::Truncated | DatabaseDamage::Stale) {
+                lab.check(&Change::DatabaseRolledBack { node });
+            }
         }
         MachineFault::KillMonitors => lab.control(node, MachineCommand::KillHosts)?,
         MachineFault::DiskFails => lab.control(node, MachineCommand::FailDisk(true))?,

@@ -35,14 +35,13 @@ use base::{
     QuorumState, ServiceEvent, Timers, Timestamp,
 };
 
-pub use crate::settings::votes::{Configuration, Tally, Vote};
+pub use crate::settings::votes::{Configuration, Tally, Vote, WitnessId};
 pub use decision::{Decision, WitnessVote, decide};
 pub use messages::{Input, Message, Output};
 pub use weights::adjust;
 
 use crate::Context;
 use crate::membership::View;
-use crate::settings::votes::WitnessId;
 use crate::witness::Input as WitnessInput;
 use arbitration::Arbitration;
 

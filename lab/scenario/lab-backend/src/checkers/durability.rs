@@ -7,13 +7,18 @@
 //! later view or restarted their service, because the obsolete view can then commit nothing,
 //! whatever DatabaseReadWriteMode is. Nor does it count if the witness passed from the frozen node
 //! to another node during the freeze.
+//!
+//! Updates may be lost if a fault has taken them out of the copy of a node that forms the cluster.
 
 use std::collections::{BTreeMap, VecDeque};
 
 use base::{NodeId, NodeSet, PaxosTag, Timestamp, ViewId};
+use middle::quorum::WitnessId;
 use middle::settings::Witness;
 use node::NodeSnapshot;
 
+use super::authority::Authorities;
+use super::rolled_back::RolledBack;
 use super::{Change, Checker, Scene, is_active};
 
 /// The number of recent views that are tracked.
@@ -23,6 +28,9 @@ const REMEMBERED_MAX: usize = 256;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Durability {
     newest: PaxosTag,
+    /// The witness that the side of `newest` has chosen under forced quorum, if any.
+    forced_witness: Option<WitnessId>,
+    authorities: Authorities,
     /// The views seen in snapshots, newest first.
     views: VecDeque<Known>,
     /// When the present incarnation (run) of each node's cluster service began.
@@ -31,6 +39,9 @@ pub(super) struct Durability {
     lost_witness_at: BTreeMap<NodeId, Timestamp>,
     /// The latest holder of the witness.
     holder: Option<NodeId>,
+    rolled_back: RolledBack,
+    /// The latest tag that each node has been active with.
+    had: BTreeMap<NodeId, PaxosTag>,
 }
 
 /// A view seen in a snapshot.
@@ -107,8 +118,9 @@ impl Checker for Durability {
     }
 
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
+        let rolled_back = self.rolled_back.see(change);
         match *change {
-            Change::NodeSnapshot(snapshot) => return self.check(scene, snapshot),
+            Change::NodeSnapshot(snapshot) => return self.check(scene, snapshot, rolled_back),
             Change::Started { node, .. } => {
                 self.started.insert(node, scene.now);
             }
@@ -127,7 +139,12 @@ impl Checker for Durability {
 }
 
 impl Durability {
-    fn check(&mut self, scene: &Scene<'_>, snapshot: &NodeSnapshot) -> Result<(), String> {
+    fn check(
+        &mut self,
+        scene: &Scene<'_>,
+        snapshot: &NodeSnapshot,
+        rolled_back: NodeSet,
+    ) -> Result<(), String> {
         let forms = self.forms(scene, snapshot);
         if !is_active(snapshot) {
             return Ok(());
@@ -140,17 +157,28 @@ impl Durability {
         // A partition that missed a start with forced quorum has its own history of updates. So has
         // a forced partition that runs without a majority: it and the majority may each lack the
         // other's commits.
-        if snapshot.tag.authority() < self.newest.authority() || super::grace::is_forced(snapshot) {
+        let side = self.authorities.of(scene, snapshot);
+        if snapshot.tag.authority() < self.newest.authority() || side.lacks_votes {
             return Ok(());
         }
-        if alone && !was_active && forms && content(snapshot.tag) < content(self.newest) {
-            return Err(format!(
-                "{} forms the cluster at {}, but {} was committed before",
-                scene.node(snapshot.node),
-                snapshot.tag,
-                self.newest
-            ));
+        if std::mem::replace(&mut self.forced_witness, side.forced_witness) != side.forced_witness {
+            self.newest = snapshot.tag;
         }
+        if alone && !was_active && forms && content(snapshot.tag) < content(self.newest) {
+            let members = snapshot.view.map_or(NodeSet::EMPTY, |(_, members)| members);
+            let damaged = members.intersection(rolled_back);
+            let mut had = damaged.iter().filter_map(|node| self.had.get(&node));
+            if !had.any(|tag| content(*tag) > content(snapshot.tag)) {
+                return Err(format!(
+                    "{} forms the cluster at {}, but {} was committed before",
+                    scene.node(snapshot.node),
+                    snapshot.tag,
+                    self.newest
+                ));
+            }
+            self.newest = snapshot.tag;
+        }
+        self.had.insert(snapshot.node, snapshot.tag);
         self.newest = self.newest.max(snapshot.tag);
         Ok(())
     }
@@ -158,7 +186,7 @@ impl Durability {
 
 #[cfg(test)]
 mod tests {
-    use super::super::testing::{Harness, active, tag};
+    use super::super::testing::{Harness, active, node, tag};
     use super::*;
 
     #[test]
@@ -177,6 +205,29 @@ mod tests {
         third.tag = tag(1, 8);
         harness.shows(third);
         assert!(harness.verdict().is_err());
+    }
+
+    #[test]
+    fn only_the_rolled_back_copy_of_a_node_that_forms_the_cluster_excuses_a_loss() {
+        for (damaged, is_excused) in [(1, true), (2, false)] {
+            let mut harness = Harness::new(Durability::default());
+            for by in [1, 2] {
+                let mut member = active(by, 5, &[1, 2]);
+                member.tag = tag(1, 9);
+                harness.shows(member);
+            }
+            harness.ends(1);
+            harness.ends(2);
+            let node = node(damaged);
+            harness.sees(&Change::DatabaseRolledBack { node });
+            harness.starts(1, 2);
+            harness.starts(2, 2);
+            harness.passes(10);
+            let mut alone = active(1, 6, &[1]);
+            alone.tag = tag(1, 8);
+            harness.shows(alone);
+            assert_eq!(harness.verdict().is_ok(), is_excused);
+        }
     }
 
     #[test]

@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use base::{NodeId, Timestamp};
 use lab_plan::Plan;
-use node::NodeSnapshot;
 
+use super::authority::{Authorities, Authority};
 use super::displaced::Displaced;
 use super::pauses::Pauses;
 use super::{Change, Reason, Scene, is_active};
@@ -21,31 +21,7 @@ pub(super) struct Grace {
     pub(super) displaced: Displaced,
     /// The sides of a forced quorum that each node has recently been on.
     sides: BTreeMap<NodeId, Vec<Side>>,
-}
-
-/// The identity of one side of a forced quorum.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Authority {
-    /// The start with forced quorum that this side's cluster database descends from; 0 if quorum
-    /// was never forced.
-    forced_start: u64,
-    /// The side runs without enough votes, so it cannot keep a quorate side from running too.
-    lacks_votes: bool,
-}
-
-impl Authority {
-    fn of(snapshot: &NodeSnapshot) -> Self {
-        Self {
-            forced_start: snapshot.tag.authority(),
-            lacks_votes: is_forced(snapshot),
-        }
-    }
-}
-
-/// Returns whether a node runs without enough votes because quorum was forced.
-pub(super) fn is_forced(snapshot: &NodeSnapshot) -> bool {
-    snapshot.tally.is_some_and(|it| !it.has_quorum())
-        && snapshot.hive.dword("", "FixQuorum") == Some(1)
+    authorities: Authorities,
 }
 
 /// A period in which a node was active on one side.
@@ -70,7 +46,7 @@ impl Grace {
         match change {
             Change::Ended { node, .. } => self.note_authority(scene, *node, None),
             Change::NodeSnapshot(snapshot) => {
-                let authority = is_active(snapshot).then(|| Authority::of(snapshot));
+                let authority = is_active(snapshot).then(|| self.authorities.of(scene, snapshot));
                 self.note_authority(scene, snapshot.node, authority);
             }
             _ => {}

@@ -5,6 +5,7 @@
 //! after its first violation, because a broken rule tends to break again at every step.
 
 mod address_unique;
+mod authority;
 mod bounds;
 mod causal_order;
 mod degraded_pause;
@@ -25,6 +26,7 @@ mod references;
 mod replica_tags;
 mod reply_truth;
 mod reservation;
+mod rolled_back;
 mod shared_volume;
 mod single_owner;
 mod stale_incarnation;
@@ -150,6 +152,11 @@ pub enum Change<'a> {
     ReservationCleared {
         /// Which disk.
         disk: DiskId,
+    },
+    /// A fault has taken committed updates out of a node's copy of the cluster database.
+    DatabaseRolledBack {
+        /// The node whose copy it is.
+        node: NodeId,
     },
     /// A node began or ceased to hold the I/O of a disk.
     IoHold {

@@ -1,16 +1,20 @@
 //! Replicas of the cluster database with equal Paxos tags (versions) have equal content, and the
 //! tag of a node's replica never goes back (DM-5, QRM-11).
 //!
-//! There is one exception. A node that joins a running cluster takes that cluster's database, so a
-//! node from the other side of a forced quorum gives up its own history, and its tag may go back.
+//! There are two exceptions. A fault may have rolled back the copy that a node starts with. And a
+//! node that joins a running cluster takes that cluster's database, so a node from the other side
+//! of a forced quorum gives up its own history, and its tag may go back.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use base::{NodeId, NodeSet, Notice, PaxosTag, SharedMap};
 use middle::database::Values;
+use middle::quorum::WitnessId;
 
+use super::authority::Authorities;
 use super::copies::NodeCopy;
+use super::rolled_back::RolledBack;
 use super::{Change, Checker, Scene, is_active};
 
 /// The number of recent tags whose content is stored for comparison.
@@ -23,6 +27,10 @@ pub(super) struct ReplicaTags {
     last: BTreeMap<NodeId, (PaxosTag, NodeCopy<Arc<str>, Values>)>,
     /// Nodes that have joined a running cluster and have reported no active snapshot since.
     joined: NodeSet,
+    rolled_back: RolledBack,
+    authorities: Authorities,
+    /// The witness that each node's side has chosen under forced quorum, if any.
+    forced_witnesses: BTreeMap<NodeId, Option<WitnessId>>,
 }
 
 impl Checker for ReplicaTags {
@@ -35,6 +43,7 @@ impl Checker for ReplicaTags {
     }
 
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
+        let rolled_back = self.rolled_back.see(change);
         if let Change::Notice {
             node,
             notice: Notice::Joined { formed: false },
@@ -51,12 +60,15 @@ impl Checker for ReplicaTags {
         let (node, tag) = (snapshot.node, snapshot.tag);
         let (last_tag, copy) = self.last.entry(node).or_default();
         let (before, content) = (std::mem::replace(last_tag, tag), snapshot.hive.keys());
-        let changes_side = self.joined.contains(node) && tag.authority() != before.authority();
+        let witness = self.authorities.of(scene, snapshot).forced_witness;
+        let witness_before = self.forced_witnesses.insert(node, witness).flatten();
+        let changes_side = self.joined.contains(node) && tag.authority() != before.authority()
+            || witness != witness_before;
         self.joined.remove(node);
         if tag == before && copy.is_at(content) {
             return Ok(());
         }
-        if tag < before && !changes_side {
+        if tag < before && !changes_side && !rolled_back.contains(node) {
             let node = scene.node(node);
             return Err(format!("the replica of {node} went from {before} to {tag}"));
         }

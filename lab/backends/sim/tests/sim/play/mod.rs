@@ -30,6 +30,7 @@ mod steps;
 mod story;
 mod summary;
 mod types;
+mod unknowable;
 mod verdicts;
 mod watchdog;
 mod weights;
