@@ -44,6 +44,9 @@ features! {
     NeedsControllerToStart: ..=V2008R2,
     /// A heartbeat counts as missed as soon as it is due, not when the next one is due.
     HeartbeatDueAtOnce: ..=V2003,
+    /// A node learns at once that an interface has lost its link, and takes no part in the cluster
+    /// without any.
+    MediaSense: V2008..,
     /// Calls into resources are watched for deadlocks by default.
     DeadlockDetection: V2008..,
     /// Each RetryPeriodOnFailure begins a new series of restarts; before, there is one last Online.

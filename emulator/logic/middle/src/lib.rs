@@ -31,7 +31,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use base::{
-    Generation, Incarnation, NodeId, NodeSet, Now, PaxosTag, QuorumState, Rng, StartMode,
+    Feature, Generation, Incarnation, NodeId, NodeSet, Now, PaxosTag, QuorumState, Rng, StartMode,
     Timestamp, WitnessLog,
 };
 
@@ -88,6 +88,8 @@ pub struct Facts {
     pub departures: membership::Departures<Timestamp>,
     /// membership: when the current view was installed here.
     pub view_at: Timestamp,
+    /// topology: this node knows that it has no link on any network that the cluster uses.
+    pub unplugged: bool,
 }
 
 impl Facts {
@@ -117,7 +119,15 @@ impl Facts {
             isolated: BTreeMap::new(),
             departures: BTreeMap::new(),
             view_at: Timestamp::ZERO,
+            unplugged: false,
         }
+    }
+
+    /// Returns whether this node takes no part in the cluster until a link returns (events 1553
+    /// and 1554).
+    #[must_use]
+    pub fn awaits_link(&self) -> bool {
+        self.unplugged && self.settings.generation.has(Feature::MediaSense)
     }
 
     /// Returns the members of the current view, or an empty set before the first view.

@@ -324,7 +324,9 @@ impl Node {
         // normal stop, so that the service is not restarted.
         let lost = matches!(
             reason,
-            HaltReason::QuorumLost | HaltReason::RemovedFromMembership
+            HaltReason::QuorumLost
+                | HaltReason::RemovedFromMembership
+                | HaltReason::ConnectivityLost
         );
         let ends = lost && self.rcm.manager.is_stopping();
         let reason = if ends { HaltReason::Stopped } else { reason };

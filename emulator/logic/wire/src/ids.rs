@@ -53,6 +53,7 @@ codec!(enum ConnectionRefusal {
 codec!(enum HaltReason {
     0 = QuorumLost, 1 = RemovedFromMembership, 2 = DatabaseFailed, 3 = DatabaseUnreadable,
     4 = UpdateFailed, 5 = Stopped, 6 = ForcedElsewhere, 7 = Evicted, 8 = HostNotEnded,
+    9 = ConnectivityLost,
 });
 
 /// The tag of a release is its row in the release table, which only grows at the end.

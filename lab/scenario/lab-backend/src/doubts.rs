@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use base::{HaltReason, NodeId, NodeSet, Notice, Timestamp, WitnessVerdict};
 use lab_environment::storage::{ANSWER_DEADLINE, Rule};
-use middle::settings::Witness;
+use middle::topology::UNPLUGGED_MAX;
 
 use crate::LabState;
 use crate::log::{HoldEvent, WorldEvent};
@@ -43,9 +43,9 @@ doubts! {
     KilledService: "killed-service",
         "Here only missed heartbeats reveal a killed cluster service; Windows may notice its \
          closed connections at once.";
-    WitnessWithoutNetwork: "witness-without-network",
-        "Here a node without any network keeps or wins the witness disk, and its roles then fail; \
-         Windows may leave the disk to the other node.";
+    UnpluggedService: "unplugged-service",
+        "Here the cluster service of a node without any link ends within 3 s; Windows may wait for \
+         another time.";
     OutdatedOwners: "outdated-owners",
         "Here a node that thaws and wins a share or cloud witness goes on with the owners that it \
          knew; Windows may refuse it.";
@@ -111,20 +111,15 @@ impl LabState {
     /// Logs a notice of a node's cluster service.
     pub fn log_service_notice(&mut self, at: Timestamp, node: NodeId, notice: Notice) {
         let (witness, doubts) = (self.plan.settings.witness, &mut self.doubts);
-        let is_linked = |network| self.networks.is_linked(node.into(), network);
         match notice {
             Notice::PeerLost { peer, last_heard } => {
                 if let Some(killed) = doubts.killed.remove(&peer).filter(|it| *it >= last_heard) {
                     doubts.note(Doubt::KilledService, at, at.since(killed));
                 }
             }
-            Notice::QuorumCounted { held: true, .. }
-                if matches!(witness, Witness::Disk(_))
-                    && self.plan.members.len() > 1
-                    && !self.networks.of(node.into()).any(is_linked) =>
-            {
-                doubts.note(Doubt::WitnessWithoutNetwork, at, Duration::ZERO);
-            }
+            Notice::Halted {
+                reason: HaltReason::ConnectivityLost,
+            } => doubts.note(Doubt::UnpluggedService, at, UNPLUGGED_MAX),
             Notice::WitnessArbitrated {
                 verdict: WitnessVerdict::Won,
             } if witness.is_file() && doubts.thawed.contains(node) => {

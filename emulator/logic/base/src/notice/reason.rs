@@ -26,6 +26,8 @@ pub enum HaltReason {
     /// A resource host could not be ended in time. The whole machine has to stop, with bug check
     /// 0x9E.
     HostNotEnded,
+    /// The node has no link on any network that the cluster uses, and has logged event 1554.
+    ConnectivityLost,
 }
 
 impl HaltReason {
@@ -48,7 +50,8 @@ impl HaltReason {
             | Self::UpdateFailed
             | Self::Stopped
             | Self::Evicted
-            | Self::HostNotEnded => None,
+            | Self::HostNotEnded
+            | Self::ConnectivityLost => None,
         }
     }
 
@@ -65,6 +68,7 @@ impl HaltReason {
             Self::ForcedElsewhere => "another side has quorum by an administrator's word",
             Self::Evicted => "evicted from the cluster",
             Self::HostNotEnded => "a resource host could not be ended",
+            Self::ConnectivityLost => "all network connectivity lost",
         }
     }
 }

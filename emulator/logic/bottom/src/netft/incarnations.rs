@@ -103,8 +103,12 @@ impl Netft {
     /// A peer's report of a loss may arrive after the peer has found this node again. If the next
     /// view leaves the peer out, this node's heartbeat replies must say so through `partings`, or
     /// the peer would keep running. Counting every reported loss at once would make the two nodes
-    /// lose each other in turns for ever.
+    /// lose each other in turns for ever. The view of a node without a link never opens, so it
+    /// does not count.
     pub(super) fn proposed(&mut self, members: NodeSet) {
+        if !self.links.is_empty() && !self.has_link() {
+            return;
+        }
         for peer in self.untold.difference(members).iter() {
             self.incarnations[peer.index()].partings += 1;
         }

@@ -6,8 +6,7 @@ use base::{NodeId, NodeSet, Outbox};
 use super::{Netft, Output};
 
 impl Netft {
-    /// Reports lost communication with those `peers` that have missed `limit` heartbeats on a link,
-    /// or with all of them if the link is down.
+    /// Reports lost communication with those `peers` that have missed `limit` heartbeats on a link.
     pub(super) fn tell_silent(
         &mut self,
         slot: usize,
@@ -15,11 +14,11 @@ impl Netft {
         limit: u32,
         out: &mut Outbox<Output>,
     ) {
-        let (network, linked, up) = (self.links[slot].network, self.links[slot].up, false);
+        let network = self.links[slot].network;
+        let up = false;
         for peer in peers.iter() {
-            let unplugged = !linked && self.incarnations[peer.index()].answers.is_some();
             let route = self.links[slot].route_mut(peer);
-            let lost = unplugged || (route.up && route.missed >= limit);
+            let lost = route.up && route.missed >= limit;
             if lost && !std::mem::replace(&mut route.silent, true) {
                 out.push(Output::Communication { network, peer, up });
                 if self.answers_somewhere(peer, limit) {

@@ -64,6 +64,8 @@ pub struct Network {
     pub metric: u32,
     /// Nodes with an interface on it.
     pub nodes: NodeSet,
+    /// Whether this node's interface on it has a link.
+    pub up: bool,
 }
 
 /// An input of netft.
@@ -98,7 +100,7 @@ pub enum Input {
     },
     /// From membership: this node is about to commit to a view with these members.
     Proposed { members: NodeSet },
-    /// From the shell: an interface of this node changed its link.
+    /// From topology: an interface of this node changed its link.
     Interface { network: NetworkId, up: bool },
 }
 

@@ -59,8 +59,9 @@ pub struct Netft {
     /// The incarnations of each peer, by node index.
     incarnations: Vec<Incarnations>,
     reachable: NodeSet,
-    /// The peers that this node took as lost only because they reported a loss. That loss is not
-    /// yet counted in `partings`, the number of losses that heartbeat replies tell the peer.
+    /// The peers that this node took as lost only because they reported a loss, or because its
+    /// last link went. That loss is not yet counted in `partings`, the number of losses that
+    /// heartbeat replies tell the peer.
     untold: NodeSet,
 }
 
@@ -356,14 +357,23 @@ impl Netft {
             return;
         };
         self.links[slot].up = up;
-        if !up {
-            for peer in self.links[slot].peers.iter() {
-                if self.links[slot].route(peer).is_some_and(|route| route.up) {
-                    self.links[slot].route_mut(peer).losses += 1;
-                    self.give_up(slot, peer, out);
-                }
+        for peer in self.links[slot].peers.iter() {
+            if up || !self.links[slot].route(peer).is_some_and(|route| route.up) {
+                continue;
+            }
+            if self.has_link() {
+                self.links[slot].route_mut(peer).losses += 1;
+                self.give_up(slot, peer, out);
+            } else {
+                // Without any link this node decides nothing, so the peer need not lose it too.
+                self.untold.insert(peer);
+                self.lower(slot, peer, out);
             }
         }
+    }
+
+    fn has_link(&self) -> bool {
+        self.links.iter().any(|link| link.up)
     }
 
     /// Counts the previous heartbeat as missed where it has no reply, and sends the next one.

@@ -35,12 +35,12 @@ pub(super) struct Link {
 }
 
 impl Link {
-    /// Creates the link for `network`, with the state and the routes of the `old` one.
+    /// Creates the link for `network`, with the routes of the `old` one.
     pub(super) fn new(network: &Network, me: NodeId, old: Option<&Self>) -> Self {
         Self {
             network: network.network,
             metric: network.metric,
-            up: old.is_none_or(|link| link.up),
+            up: network.up,
             peers: network.nodes.without(me),
             routes: old.map_or_else(|| vec![Route::default(); NODES_MAX], |l| l.routes.clone()),
         }

@@ -27,6 +27,7 @@ impl Bench {
             network,
             metric,
             nodes,
+            up: true,
         };
         bench.handle(Input::Configure {
             incarnation: Incarnation(1),

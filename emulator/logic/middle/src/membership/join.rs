@@ -7,7 +7,7 @@
 use std::cmp::Ordering;
 use std::time::Duration;
 
-use base::{NodeId, NodeSet, Notice, Outbox, Timestamp};
+use base::{Feature, NodeId, NodeSet, Notice, Outbox, Timestamp};
 
 use super::{Gossip, Membership, Message, Output, State, Timer, View, has_left};
 use crate::Context;
@@ -67,6 +67,22 @@ impl Membership {
         if concerns {
             self.open(cx, self.epoch + 1, out);
         }
+    }
+
+    /// Leaves the view when the last link goes, even if this node is its only member, and looks for
+    /// the others when a link returns. They get a heartbeat's time to answer, so that a short
+    /// loss of the link splits no cluster.
+    pub(super) fn links_changed(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output>) {
+        let settings = &cx.facts.settings;
+        if !settings.generation.has(Feature::MediaSense) {
+            return;
+        }
+        if !cx.facts.unplugged {
+            let nodes = settings.nodes.keys();
+            let delays = nodes.map(|node| settings.heartbeat(cx.facts.me, *node).delay);
+            self.lost_at = delays.max().map(|delay| cx.now.mono + delay);
+        }
+        self.open(cx, self.epoch + 1, out);
     }
 
     /// Abandons a view that was about to open if this node was paused long enough for the others to

@@ -80,6 +80,8 @@ pub enum Input {
     PeerFound { peer: NodeId },
     /// From netft (the reachable fact is already written).
     PeerLost { peer: NodeId },
+    /// From topology: this node has lost its last link, or has one again; the facts say which.
+    LinksChanged,
     /// From the wire.
     Message { from: NodeId, message: Message },
     /// From gum or messaging: take these members out of the view. If this node is among them, it

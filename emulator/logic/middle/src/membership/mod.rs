@@ -114,7 +114,8 @@ pub struct Membership {
     opened: u64,
     /// When an active node began to look for a view with quorum.
     undecided_since: Timestamp,
-    /// When this node last lost a member that had not announced its stop.
+    /// When this node last lost a member that had not announced its stop. After the return of a
+    /// link: when the heartbeats will have shown who is lost.
     lost_at: Option<Timestamp>,
     /// When the opening stage ends at the latest.
     opening_ends: Timestamp,
@@ -243,6 +244,7 @@ impl Manager for Membership {
             }
             Input::PeerFound { peer } => self.peer_found(cx, peer, out),
             Input::PeerLost { peer } => self.peer_lost(cx, peer, out),
+            Input::LinksChanged => self.links_changed(cx, out),
             Input::Message { from, message } => self.message(cx, from, message, out),
             Input::Remove { nodes } if nodes.contains(cx.facts.me) => out.push(Output::Excluded),
             Input::Remove { nodes } => self.remove(cx, nodes, out),

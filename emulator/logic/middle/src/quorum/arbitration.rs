@@ -161,10 +161,25 @@ impl Quorum {
             self.arbitration = Some(Arbitration::For(by));
         }
         log_needed(tally, out);
-        if self.holds(cx) && cx.now.mono < self.contested_until {
+        if cx.facts.unplugged && cx.facts.settings.nodes.len() > 1 {
+            self.give_way(cx, out);
+        } else if self.holds(cx) && cx.now.mono < self.contested_until {
             self.timers.set(Timer::Defence, self.contested_until);
         } else {
             acquire(cx, out);
+        }
+    }
+
+    /// Lets a node with a link have the witness, because this one, of 2003, has none. A member
+    /// releases the witness and challenges late, in case that no node has a link. Any other node
+    /// forms no cluster.
+    fn give_way(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
+        out.push(Output::Witness(WitnessInput::Release));
+        if cx.facts.active {
+            let head_start = cx.facts.settings.disk_challenge_wait;
+            self.timers.set(Timer::Defence, cx.now.mono + head_start);
+        } else {
+            self.answer(cx, Message::WitnessLost, out);
         }
     }
 
@@ -209,7 +224,8 @@ impl Quorum {
             Event::ReservationLost | Event::Failed | Event::Releasing => {}
             // If the view needs the witness and no other member acquires it soon, this one retries.
             Event::Released => {
-                if self.arbitration.is_some() || self.rests_on_witness(cx) {
+                let arbitrates = self.arbitration.is_some() && !self.timers.is_set(Timer::Defence);
+                if arbitrates || self.rests_on_witness(cx) {
                     self.await_holder(cx);
                 }
                 self.publish(cx, out);

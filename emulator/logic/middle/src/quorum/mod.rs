@@ -69,7 +69,8 @@ base::timers! {
         Vacancy,
         /// The timeout of a stopping node's handover of its vote.
         Leave,
-        /// The owner of the quorum disk has waited out QuorumArbitrationTimeMin.
+        /// The owner of the quorum disk has waited out QuorumArbitrationTimeMin, or an unplugged
+        /// node the head start of the others.
         Defence,
     }
 }
@@ -221,9 +222,17 @@ impl Quorum {
         }
     }
 
-    /// As decider: counts the votes, and arbitrates for the witness if exactly one is missing.
+    /// As decider: counts the votes, and arbitrates for the witness if exactly one is missing. A
+    /// node without a link decides nothing; the return of a link brings a new view.
     fn decide(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         let Some(view) = Self::view(cx) else { return };
+        if cx.facts.awaits_link() {
+            // A member keeps the witness for the moment that its service has left.
+            if !cx.facts.active {
+                out.push(Output::Witness(WitnessInput::Release));
+            }
+            return;
+        }
         let witness = match self.fresh {
             Some(_) => WitnessVote::Won,
             None if self.may_vote(cx, view.active().is_empty()) => WitnessVote::Untried,

@@ -62,9 +62,9 @@ pub struct Resilience {
 
 impl Resilience {
     /// Counts the nodes that left since the last open view, and isolates those with virtual
-    /// machines.
+    /// machines. A node without a link knows that it is the one that has left.
     fn view_installed(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
-        let Some(view) = &cx.facts.view else {
+        let Some(view) = cx.facts.view.as_ref().filter(|_| !cx.facts.awaits_link()) else {
             return;
         };
         self.departures.merge(view, cx.now.mono);

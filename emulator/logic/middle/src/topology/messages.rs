@@ -40,6 +40,13 @@ pub enum Output {
         peers: Vec<Peer>,
         networks: Vec<Network>,
     },
+    /// To netft: an interface of this node has gained or lost its link. Never sent in 2003.
+    Link { network: NetworkId, up: bool },
+    /// To the facts, then to membership and rcm: this node has lost its last link, or has one
+    /// again.
+    Publish { unplugged: bool },
+    /// To the node: this member has stayed unplugged, so its service ends.
+    ConnectivityLost,
     /// To rcm: an interface of this node has failed or recovered. IP Address resources depend on
     /// it.
     Interface { network: NetworkId, up: bool },

@@ -4,11 +4,12 @@
 //! It gives the heartbeat driver (netft) its peers, networks and thresholds, and learns from netft
 //! which routes work. Each node reports its unhealthy interfaces by global update, so all nodes
 //! compute the same states. The manager tells resource control when a local interface fails, which
-//! decides the health of IP Address resources.
+//! decides the health of IP Address resources. It publishes whether the node is unplugged.
 //!
 //! netft retries failed routes and chooses among working ones. Resource control validates
 //! administrators' changes of roles and metrics.
 
+mod links;
 mod messages;
 mod state;
 #[cfg(test)]
@@ -19,10 +20,11 @@ use std::time::Duration;
 
 use base::{
     Feature, InterfaceState, Manager, NetworkId, NetworkState, NodeId, NodeSet, Notice, Outbox,
-    ServiceEvent, Timers, Timestamp, ViewId,
+    Timers, Timestamp, ViewId,
 };
 use bottom::netft::{Network, Peer};
 
+pub use links::UNPLUGGED_MAX;
 pub use messages::{Input, Output};
 use state::Segment;
 
@@ -42,6 +44,10 @@ base::timers! {
     enum Timer {
         /// Report what has changed of the interfaces.
         Report,
+        /// A node without media sense notices a dead link.
+        DeadLink,
+        /// The service of an unplugged member ends.
+        Unplugged,
     }
 }
 
@@ -111,7 +117,10 @@ pub fn states_with(facts: &Facts, attached: &[(NetworkId, NodeSet)]) -> States {
 /// An interface of this node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Interface {
+    /// Whether it has a link, as far as this node knows.
     linked: bool,
+    /// When a node without media sense notices, at the latest, that the link is dead.
+    noticed_at: Option<Timestamp>,
     /// The state that was last reported to resource control.
     works: bool,
     /// Peers whose heartbeats are answered on it.
@@ -134,8 +143,8 @@ pub struct Topology {
     /// The states that were last logged.
     networks: BTreeMap<NetworkId, NetworkState>,
     states: BTreeMap<(NodeId, NetworkId), InterfaceState>,
-    /// Whether the loss of all cluster networks was logged.
-    left_over: bool,
+    /// The fact of that name, as last published.
+    unplugged: bool,
     timers: Timers<Timer, { Timer::COUNT }>,
 }
 
@@ -145,6 +154,7 @@ impl Topology {
     pub fn new(interfaces: &[NetworkId]) -> Self {
         let interface = Interface {
             linked: true,
+            noticed_at: None,
             works: true,
             routes: NodeSet::EMPTY,
             answered: NodeSet::EMPTY,
@@ -182,13 +192,14 @@ impl Topology {
                 },
             }
         };
-        let used = settings.networks.iter().filter(|(network, known)| {
-            known.role != NetworkRole::None && self.interfaces.contains_key(network)
-        });
-        let networks = used.map(|(network, known)| Network {
-            network: *network,
-            metric: known.metric,
-            nodes: settings.peers_over(cx.facts.me, *network),
+        let networks = settings.networks.iter().filter_map(|(network, known)| {
+            let interface = self.interfaces.get(network)?;
+            (known.role != NetworkRole::None).then(|| Network {
+                network: *network,
+                metric: known.metric,
+                nodes: settings.peers_over(cx.facts.me, *network),
+                up: interface.linked || !links::has_media_sense(cx),
+            })
         });
         out.push(Output::Configure {
             peers: settings.nodes.keys().copied().map(peer).collect(),
@@ -200,27 +211,6 @@ impl Topology {
     fn arm(&mut self, cx: &Context<'_>, after: Duration) {
         if cx.facts.ready && !self.proposed && !self.timers.is_set(Timer::Report) {
             self.timers.set(Timer::Report, cx.now.mono + after);
-        }
-    }
-
-    fn interface(
-        &mut self,
-        cx: &Context<'_>,
-        network: NetworkId,
-        up: bool,
-        out: &mut Outbox<Output>,
-    ) {
-        if let Some(interface) = self.interfaces.get_mut(&network) {
-            (interface.linked, interface.works) = (up, up);
-            out.push(Output::Interface { network, up });
-            // Delay the report of a restored link, because its routes and the other nodes' links
-            // come up one by one.
-            if up {
-                self.arm(cx, SETTLED_AFTER);
-            } else {
-                self.report(cx, out);
-            }
-            self.tell_left_over(cx, out);
         }
     }
 
@@ -240,30 +230,6 @@ impl Topology {
                 out.push(Output::Interface { network, up });
             }
         }
-    }
-
-    /// Logs the loss of all cluster networks once.
-    fn tell_left_over(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
-        let event = self.left_over(cx);
-        let known = std::mem::replace(&mut self.left_over, event.is_some());
-        if let Some(event) = event.filter(|_| !known) {
-            out.push(Output::Notice(Notice::OfService { event }));
-        }
-    }
-
-    /// Returns the event to log if no interface on a cluster network has a link (1553, 1554 or
-    /// 1569).
-    fn left_over(&self, cx: &Context<'_>) -> Option<ServiceEvent> {
-        let networks = &cx.facts.settings.networks;
-        let mut left = self.interfaces.iter().filter(|(_, it)| it.linked);
-        if networks.is_empty() || left.clone().any(|(network, _)| is_used(cx, *network)) {
-            return None;
-        }
-        Some(match left.next() {
-            Some(_) => ServiceEvent::OnlyRestrictedNetwork,
-            None if cx.facts.active => ServiceEvent::ConnectivityLost,
-            None => ServiceEvent::NoConnectivity,
-        })
     }
 
     fn route(&mut self, cx: &Context<'_>, network: NetworkId, peer: NodeId, up: bool) {
@@ -387,16 +353,21 @@ impl Manager for Topology {
         match input {
             Input::SettingsChanged => {
                 self.configure(cx, out);
-                self.tell_left_over(cx, out);
+                self.publish_unplugged(cx, out);
             }
-            Input::Interface { network, up } => self.interface(cx, network, up, out),
+            Input::Interface { network, up } => self.link_changed(cx, network, up, out),
             Input::OutsideHosts { network, silent } => {
                 self.interfaces
                     .entry(network)
                     .and_modify(|it| it.silent = silent);
                 self.arm(cx, SETTLED_AFTER);
             }
-            Input::Route { network, peer, up } => self.route(cx, network, peer, up),
+            Input::Route { network, peer, up } => {
+                if !up {
+                    self.notice_if_dead(cx, network, out);
+                }
+                self.route(cx, network, peer, up);
+            }
             Input::Opened => {
                 self.proposed = false;
                 self.timers.clear(Timer::Report);
@@ -417,8 +388,12 @@ impl Manager for Topology {
     }
 
     fn expire(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output>) {
-        while let Some(Timer::Report) = self.timers.pop_due(cx.now.mono) {
-            self.report(cx, out);
+        while let Some(timer) = self.timers.pop_due(cx.now.mono) {
+            match timer {
+                Timer::Report => self.report(cx, out),
+                Timer::DeadLink => self.notice_dead_links(cx, out),
+                Timer::Unplugged => links::end_service(out),
+            }
         }
     }
 

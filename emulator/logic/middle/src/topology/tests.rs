@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use base::Manager;
+use base::{Generation, Manager, ServiceEvent};
 use proptest::prelude::*;
 
 use super::*;
@@ -97,6 +97,13 @@ impl Bench {
         self.tell(Input::Route { network, peer, up })
     }
 
+    fn unplug(&mut self) -> Vec<Output> {
+        self.tell(Input::Interface {
+            network: LAN,
+            up: false,
+        })
+    }
+
     /// Lets the next deadline come.
     fn expire(&mut self) -> Vec<Output> {
         self.now = self.topology.deadline().unwrap_or(self.now);
@@ -154,10 +161,7 @@ fn an_interface_without_a_link_fails_here_and_for_all_at_once() {
     let mut bench = Bench::new();
     let (network, up) = (LAN, false);
     let emitted = bench.tell(Input::Interface { network, up });
-    let event = ServiceEvent::ConnectivityLost;
-    let lost = Output::Notice(Notice::OfService { event });
-    assert_eq!(emitted[0], Output::Interface { network, up });
-    assert!(proposes(&emitted) && emitted.contains(&lost));
+    assert!(proposes(&emitted) && emitted.contains(&Output::Interface { network, up }));
     let told = bench.commit(&emitted);
     let failed = Notice::InterfaceState {
         node: node(1),
@@ -186,7 +190,7 @@ fn an_interface_with_its_link_back_works_here_at_once_and_for_all_once_its_route
     }
     bench.expire();
     let emitted = bench.tell(Input::Interface { network, up: true });
-    assert_eq!(emitted, [Output::Interface { network, up: true }]);
+    assert!(emitted.contains(&Output::Interface { network, up: true }) && !proposes(&emitted));
     // Another one reports first, and what all know of this one is still old.
     let row = InterfaceRow {
         linked: false,
@@ -201,6 +205,35 @@ fn an_interface_with_its_link_back_works_here_at_once_and_for_all_once_its_route
         bench.route(peer, true);
     }
     assert!(proposes(&bench.expire()));
+}
+
+#[test]
+fn a_member_that_stays_unplugged_ends_before_the_others_can_miss_it() {
+    for (threshold, grace) in [(20, UNPLUGGED_MAX), (3, Duration::from_secs(2))] {
+        let mut bench = Bench::new();
+        let settings = Arc::make_mut(&mut bench.facts.settings);
+        settings.same_subnet.threshold = threshold;
+        let unplugged_at = bench.now;
+        let emitted = bench.unplug();
+        assert!(emitted.contains(&Output::Publish { unplugged: true }));
+        let event = ServiceEvent::ConnectivityLost;
+        let logged = Output::Notice(Notice::OfService { event });
+        assert_eq!(bench.expire(), [logged, Output::ConnectivityLost]);
+        assert_eq!(bench.now.since(unplugged_at), grace);
+    }
+}
+
+#[test]
+fn server_2003_notices_a_dead_link_after_two_heartbeats_and_ends_no_service() {
+    let mut bench = Bench::new();
+    bench.facts.settings = Arc::new(settings(Settings::blank(Generation::V2003)));
+    let unplugged_at = bench.now;
+    assert_eq!(bench.unplug(), []);
+    let emitted = bench.expire();
+    assert_eq!(bench.now.since(unplugged_at), Duration::from_millis(2_400));
+    assert!(emitted.contains(&Output::Publish { unplugged: true }));
+    assert!(!emitted.iter().any(|it| matches!(it, Output::Link { .. })));
+    assert_eq!(bench.topology.deadline(), None);
 }
 
 #[test]

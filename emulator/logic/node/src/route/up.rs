@@ -45,7 +45,9 @@
 //! | database Remember, WitnessRequest, WitnessReplica, WitnessBeyond | witness |
 //! | database WitnessFailed | event log, witness |
 //! | database QuorumLogCorrupt | event log |
-//! | topology Configure | netft |
+//! | topology Configure, Link | netft |
+//! | topology Publish | facts, membership, rcm |
+//! | topology ConnectivityLost | node |
 //! | topology Interface | rcm |
 //! | topology Propose | gum |
 //! | topology Notice | event log |
@@ -177,6 +179,15 @@ impl Node {
                 };
                 bottom!(self, netft, handle, input);
             }
+            topology::Output::Link { network, up } => {
+                bottom!(self, netft, handle, netft::Input::Interface { network, up });
+            }
+            topology::Output::Publish { unplugged } => {
+                self.middle.unplugged = unplugged;
+                middle!(self, membership, handle, membership::Input::LinksChanged);
+                top!(self, rcm, handle, rcm::Input::LinksChanged);
+            }
+            topology::Output::ConnectivityLost => self.halt(HaltReason::ConnectivityLost),
             topology::Output::Interface { network, up } => {
                 top!(self, rcm, handle, rcm::Input::Interface { network, up });
             }
@@ -209,8 +220,6 @@ impl Node {
     }
 
     pub(super) fn interface(&mut self, network: NetworkId, up: bool) {
-        self.notice(Notice::InterfaceChanged { network, up });
-        bottom!(self, netft, handle, netft::Input::Interface { network, up });
         let input = topology::Input::Interface { network, up };
         middle!(self, topology, handle, input);
     }

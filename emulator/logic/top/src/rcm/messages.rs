@@ -200,6 +200,8 @@ pub enum Input {
     Resumed { after: std::time::Duration },
     /// From netft: this node has no route left to the node `peer`.
     PeerLost { peer: NodeId },
+    /// From topology: this node has lost its last link, or has one again; the facts say which.
+    LinksChanged,
     /// From membership: a new view is being agreed on; proposals fail until `Opened`.
     Closed,
     /// From membership: the cluster service of `node` ends, because the cluster goes on without

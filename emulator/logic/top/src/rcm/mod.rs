@@ -235,6 +235,7 @@ impl Manager for Rcm {
             Input::Interface { network, up } => {
                 resources.interface_changed(turn, groups, network, up);
             }
+            Input::LinksChanged => groups.links_changed(turn),
             Input::Closed => supervisor.view_closed(turn),
             Input::Done { ticket, result } => supervisor.proposal_done(turn, ticket, result.err()),
             Input::Stop => supervisor.stop(turn),

@@ -268,6 +268,7 @@ impl Supervisor {
             .is_some_and(|record| record.is_down() && record.call.is_none());
         if !startable
             || !ready.contains(&id)
+            || !self.groups.self_fence.allows_starts(turn)
             || self.groups.awaits_lost_owner(turn.model, group, id)
         {
             return;

@@ -34,6 +34,8 @@ const HANDOVER: Duration = Duration::from_secs(1);
 #[derive(Clone, Debug, Default)]
 pub(crate) struct SelfFence {
     is_active: bool,
+    /// This node has left its view for lack of a link, and has not had quorum since.
+    was_unplugged: bool,
     /// The total duration of this node's recent pauses, which the other nodes count in their wait.
     paused_for: Duration,
     /// Until when `paused_for` counts: a loss of peers that is detected before this time may have
@@ -46,6 +48,11 @@ impl SelfFence {
     /// without this node.
     pub(crate) fn is_active(&self) -> bool {
         self.is_active
+    }
+
+    /// Returns whether resources may start. Without a link they would only use up their restarts.
+    pub(crate) fn allows_starts(&self, turn: &Turn<'_, '_>) -> bool {
+        !self.was_unplugged && !turn.middle().unplugged
     }
 
     fn recent_pause(&self, now: Timestamp) -> Duration {
@@ -249,6 +256,12 @@ impl Groups {
         }
     }
 
+    /// Holds starts back when the last link goes, and looks at them again when one returns.
+    pub(crate) fn links_changed(&mut self, turn: &Turn<'_, '_>) {
+        self.self_fence.was_unplugged |= turn.middle().awaits_link();
+        self.unsettle_all();
+    }
+
     pub(crate) fn fence_self(&mut self) {
         self.self_fence.is_active = true;
         self.unsettle_all();
@@ -257,7 +270,8 @@ impl Groups {
     /// Stops the self-fence timer and lets resources start again, once quorum is certain.
     pub(crate) fn lift_self_fence(&mut self, turn: &mut Turn<'_, '_>) {
         turn.deadlines.set(NodeTimer::SelfFence, None);
-        if std::mem::take(&mut self.self_fence.is_active) {
+        let was_unplugged = std::mem::take(&mut self.self_fence.was_unplugged);
+        if std::mem::take(&mut self.self_fence.is_active) || was_unplugged {
             self.unsettle_all();
         }
     }
