@@ -9,7 +9,7 @@ use base::{Feature, GroupId, Notice, ResourceId, ResourceState, StateChangeCause
 use super::placement::Reason;
 use crate::rcm::groups::Groups;
 use crate::rcm::groups::group::Group;
-use crate::rcm::model::Model;
+use crate::rcm::model::{Model, ResourceSettings, RestartAction};
 use crate::rcm::resources::Resources;
 use crate::rcm::resources::events::log_incomplete;
 use crate::rcm::resources::policy::{self, Verdict, Window};
@@ -36,6 +36,12 @@ impl Resources {
         let group = record.group;
         if !record.wanted || !groups.records.get(&group).is_some_and(Group::runs) {
             return;
+        }
+        // A node without any link decides nothing, so it only restarts the resource when it may.
+        let restarts = |it: &ResourceSettings| it.restart_action != RestartAction::DontRestart;
+        if turn.middle().unplugged && turn.model.resources.get(&id).is_some_and(restarts) {
+            record.set(Timer::Restart, now + RESTART_DELAY_MIN);
+            return self.arm_resource(turn, id);
         }
         // A witness waits for its next interval, and a resource of 2003 stays failed.
         if std::mem::take(&mut record.last_try) {
