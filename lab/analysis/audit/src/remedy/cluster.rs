@@ -70,8 +70,7 @@ impl Search<'_> {
             (Some(it), _) if it.state == ResourceState::Failed => "the witness has failed",
             _ if self.snapshot.is_disk_only() => DISK_ONLY.text,
             (Some(it), _) if it.disk.is_some() => {
-                "the witness is a disk, which fails with its array and stays with a node that \
-                 has lost its network"
+                "the witness is a disk, which fails with its array"
             }
             (_, location) => cause_of_share(location)?,
         };
