@@ -3,6 +3,7 @@
 mod balancers;
 mod bytes;
 mod clusters;
+mod drills;
 mod evidence;
 mod oracle;
 mod play;

@@ -42,7 +42,8 @@ fn a_doubt_is_named_only_if_it_could_have_changed_the_verdict() {
         (kill, "35s", Verdict::Passed, &["killed-service"]),
         (kill, "5m", Verdict::Passed, &[]),
         (off, "10s", Verdict::Failed, &[]),
-        (cable, "3m", Verdict::Failed, &["witness-without-network"]),
+        (cable, "10s", Verdict::Failed, &["unplugged-service"]),
+        (cable, "3m", Verdict::Passed, &[]),
     ] {
         let report = ends(verdict, FILES, &limited(fault, limit));
         assert_eq!(doubts(&report), named, "{fault} {limit}");

@@ -13,6 +13,7 @@ mod free_memory;
 mod held_io;
 mod late_report;
 mod leases;
+mod lost_links;
 mod lost_owners;
 mod majority;
 mod operations;

@@ -6,6 +6,7 @@ use std::time::Duration;
 use lab_file::model::Lab;
 use lab_plan::Plan;
 use middle::settings::Witness;
+use middle::topology::UNPLUGGED_MAX;
 
 /// How much shorter or longer than a timer a fault is. A silence can begin up to one heartbeat
 /// before its fault.
@@ -75,7 +76,12 @@ impl Faults<'_> {
 
     fn of_networks(&mut self) {
         let (lab, silent) = (self.lab, self.node_timers());
-        let unplugged = [self.node_timers(), self.resource_timers()].concat();
+        let unplugged = [
+            self.node_timers(),
+            self.resource_timers(),
+            vec![UNPLUGGED_MAX],
+        ]
+        .concat();
         let members = &lab.cluster.members;
         for node in lab.nodes.iter().filter(|it| members.contains(&it.name)) {
             let others = Vec::from_iter(members.iter().filter(|it| **it != node.name).cloned());
