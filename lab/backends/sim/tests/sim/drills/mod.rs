@@ -13,6 +13,7 @@ const DEFAULTS: Pace = Pace {
     array: "",
     within: "4m",
     lasts: "2m",
+    crash: "do: crash",
 };
 
 fn assert_passed(release: &str, applies: impl Fn(&Case) -> bool) {

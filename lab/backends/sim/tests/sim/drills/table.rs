@@ -52,7 +52,7 @@ const DRILLS: [Drill; 10] = [
     drill("witness", "witness: all, do: unreachable", Outcome::Stays),
     drill("storage_path", "path: { array: san, from: n1 }, do: drop", Outcome::Moves),
     drill("killed_service", "node: n1, do: kill-service", Outcome::Moves),
-    drill("blue_screen", "node: n1, do: crash", Outcome::Moves),
+    drill("blue_screen", "node: n1, CRASH", Outcome::Moves),
     drill("switch_reboot", "network: [lan, heart], do: down", Outcome::Returns),
 ];
 
@@ -76,6 +76,8 @@ pub(crate) struct Pace {
     pub(crate) within: &'static str,
     /// How long a role is watched, and a switch is off; longer than the cluster takes to react.
     pub(crate) lasts: &'static str,
+    /// The keys of a crash from which the node returns only after the takeover.
+    pub(crate) crash: &'static str,
 }
 
 /// Returns each drill with each kind of witness, and either node as its owner.
@@ -144,15 +146,19 @@ scenario:
         )
     }
 
-    fn steps(&self, Pace { within, lasts, .. }: &Pace) -> String {
-        let fault = self.drill.fault;
+    fn steps(&self, pace: &Pace) -> String {
+        let Pace { within, lasts, .. } = pace;
+        let fault = self.drill.fault.replace("CRASH", pace.crash);
         let moves = format!("{{ role: files, is: online, node: n2, within: {within} }}");
         let expect = match self.drill.outcome {
             Outcome::Moves => moves,
             Outcome::MovesBetweenMembers => {
                 format!("[{moves}, {{ node: all, is: up, for: {lasts} }}]")
             }
-            Outcome::Stays => format!("{{ role: files, is: online, node: n1, for: {lasts} }}"),
+            Outcome::Stays => {
+                let stays = "role: files, is: online, node: n1";
+                format!("{{ {stays}, for: {lasts} }}\n  - expect: {{ {stays} }}")
+            }
             Outcome::Returns => {
                 return format!(
                     "  - {{ fault: {{ {fault}, for: {lasts} }}, run: {lasts} }}

@@ -5,6 +5,7 @@
 
 mod addresses;
 mod applications;
+mod drills;
 mod errors;
 mod kept;
 mod leftovers;
@@ -32,5 +33,6 @@ pub(crate) fn all() -> Vec<Trial> {
     let trials = tests.into_iter().flatten().map(|it| {
         trial("nics::", *it).with_ignored_flag(is_ignored || mounts::is_impossible(it.0))
     });
-    trials.collect()
+    let drills = drills::all().map(|it| it.with_ignored_flag(is_ignored));
+    trials.chain(drills).collect()
 }
