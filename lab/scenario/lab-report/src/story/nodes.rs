@@ -206,7 +206,7 @@ impl Nodes {
                 "The others have gone on without it. It has to join them again."
             }
             (HaltReason::ConnectivityLost, _) => {
-                "It has no link on any network of the cluster, so it takes no part until one returns."
+                "It has no link on any cluster network, so it takes no part until one returns."
             }
             (HaltReason::ForcedElsewhere, _) => {
                 "Another partition was started with ForceQuorum, which takes precedence."
