@@ -27,7 +27,7 @@ pub use messages::{Input, Message, Output};
 use crate::Context;
 
 /// The version of the emulator's wire format. Both ends must have the same.
-pub const VERSION: u32 = 11;
+pub const VERSION: u32 = 12;
 /// The TCP port of connections and the UDP port of heartbeats.
 pub const PORT: u16 = 3343;
 /// The time after which the next heartbeat triggers a retry of an unanswered request.

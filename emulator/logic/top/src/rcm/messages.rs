@@ -174,10 +174,12 @@ pub enum Message {
         request: RequestId,
         command: AdminCommand,
     },
-    /// The answer to a `Command`, sent to the node that received it from the administrator.
+    /// The answer to a `Command`, sent to the node that received it from the administrator. That
+    /// node passes it on once it has applied the global update with the number `applied`.
     Reply {
         request: RequestId,
         reply: AdminReply,
+        applied: u64,
     },
     /// To the owner of the core group: the sender holds the witness for the view, so the group is
     /// to move there.
@@ -310,7 +312,7 @@ pub enum Output {
 
 wire::codec!(enum Message {
     0 = Command { request, command },
-    1 = Reply { request, reply },
+    1 = Reply { request, reply, applied },
     2 = ClaimCoreGroup,
     3 = StartProvider { group },
 });

@@ -201,6 +201,7 @@ impl Rcm {
         supervisor.settle(turn);
         supervisor.groups.end_drain_if_done(turn);
         supervisor.flush(turn);
+        admin.pass_on_replies(turn);
         admin.end_tasks(turn, supervisor);
         supervisor.stop_if_done(turn);
         supervisor.send_volume_roles(turn);

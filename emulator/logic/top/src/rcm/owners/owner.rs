@@ -253,8 +253,10 @@ impl Supervisor {
         if !self.groups.open || leaving.proposed || leaving.to.is_none() || may_grow {
             return;
         }
-        // Nodes that are drained together must not end up with each other's groups.
-        let drains = matches!(self.groups.drain, DrainStatus::InProgress { .. });
+        // Nodes that are drained together must not end up with each other's groups, and a node that
+        // stops must not leave its groups to one that was paused while they went offline.
+        let drains = matches!(self.groups.drain, DrainStatus::InProgress { .. })
+            || self.groups.is_stopping();
         let is_paused = |to| drains && turn.middle().settings.paused.contains(to);
         match leaving
             .to

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use base::{NodeId, RequestId};
 
-use crate::api::Task;
+use crate::api::{AdminReply, Task};
 
 /// The maximum number of requests that wait for a reply from another node.
 const FORWARDED_MAX: usize = 1_024;
@@ -12,11 +12,21 @@ const FORWARDED_MAX: usize = 1_024;
 /// after a command was accepted.
 const AWAITED_MAX: usize = 1_024;
 
-/// The open requests, in two bounded tables.
+/// The reply of another node to a forwarded request.
+#[derive(Clone, Debug)]
+struct Held {
+    reply: AdminReply,
+    /// The last global update that the other node had applied.
+    applied: u64,
+}
+
+/// The open requests, in bounded tables.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Clients {
     /// Forwarded requests, with the node that carries them out.
     forwarded: BTreeMap<RequestId, NodeId>,
+    /// Forwarded requests that are answered. They still count as forwarded for the bound.
+    held: BTreeMap<RequestId, Held>,
     /// Requests that wait for the end of a task.
     awaited: BTreeMap<RequestId, Task>,
 }
@@ -25,15 +35,29 @@ impl Clients {
     /// Records that a request is forwarded to `node`. Returns false if too many are forwarded
     /// already.
     pub(crate) fn forward(&mut self, request: RequestId, node: NodeId) -> bool {
-        let has_room = self.forwarded.len() < FORWARDED_MAX;
+        let has_room = self.forwarded.len() + self.held.len() < FORWARDED_MAX;
         self.forwarded.extend(has_room.then_some((request, node)));
         has_room
     }
 
-    /// Removes a forwarded request when its reply has come from the node `from`. Returns whether a
-    /// client waits for that reply.
-    pub(crate) fn replied(&mut self, request: RequestId, from: NodeId) -> bool {
-        self.forwarded.get(&request) == Some(&from) && self.forwarded.remove(&request).is_some()
+    /// Keeps the reply of the node `from` for [`Self::take_replies`], if a client waits for it.
+    pub(crate) fn replied(
+        &mut self,
+        request: RequestId,
+        from: NodeId,
+        reply: AdminReply,
+        applied: u64,
+    ) {
+        if self.forwarded.get(&request) == Some(&from) {
+            self.forwarded.remove(&request);
+            self.held.insert(request, Held { reply, applied });
+        }
+    }
+
+    /// Removes and returns the replies that rest on no update after the number `applied`.
+    pub(crate) fn take_replies(&mut self, applied: u64) -> Vec<(RequestId, AdminReply)> {
+        let due = self.held.extract_if(.., |_, held| held.applied <= applied);
+        due.map(|(request, held)| (request, held.reply)).collect()
     }
 
     /// Removes and returns the forwarded requests.

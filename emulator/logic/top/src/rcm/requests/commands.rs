@@ -3,7 +3,7 @@
 //!
 //! A command that changes the cluster database takes effect when the change is committed. So a
 //! refusal marked `definite` means that the command had no effect, and a positive answer means that
-//! it had. Error numbers are Windows Server's (see `api::code`).
+//! it had, on the node that was asked too. Error numbers are Windows Server's (see `api::code`).
 
 use base::{GroupId, NodeId, NodeSet, NodeStanding, RequestId, ResourceId};
 use middle::database::Change;
@@ -103,11 +103,18 @@ impl Admin {
                 };
                 self.carry_out(turn, supervisor, origin, command);
             }
-            Message::Reply { request, reply } => {
-                if self.clients.replied(request, from) {
-                    turn.emit(Output::Reply { request, reply });
-                }
-            }
+            Message::Reply {
+                request,
+                reply,
+                applied,
+            } => self.clients.replied(request, from, reply, applied),
+        }
+    }
+
+    /// Passes on the replies of other nodes, once this node has applied what they had applied.
+    pub(crate) fn pass_on_replies(&mut self, turn: &mut Turn<'_, '_>) {
+        for (request, reply) in self.clients.take_replies(turn.middle().applied) {
+            turn.emit(Output::Reply { request, reply });
         }
     }
 
@@ -130,8 +137,12 @@ impl Admin {
         }
     }
 
-    /// Fails all forwarded requests after a change of view; their outcome is unknown.
+    /// Fails the unanswered forwarded requests after a change of view; their outcome is unknown.
     pub(crate) fn fail_forwarded_requests(&mut self, turn: &mut Turn<'_, '_>) {
+        // A view opens with every update that was committed before it.
+        for (request, reply) in self.clients.take_replies(u64::MAX) {
+            turn.emit(Output::Reply { request, reply });
+        }
         for (request, node) in self.clients.take_forwarded() {
             let name = turn.middle().settings.node_name(node);
             let reply = AdminReply::Refused {
@@ -434,7 +445,11 @@ pub(crate) fn answer(turn: &mut Turn<'_, '_>, origin: Origin, reply: AdminReply)
         turn.emit(Output::Reply { request, reply });
     } else {
         let to = NodeSet::one(node);
-        let message = Message::Reply { request, reply };
+        let message = Message::Reply {
+            request,
+            reply,
+            applied: turn.middle().applied,
+        };
         turn.emit(Output::Send { to, message });
     }
 }
