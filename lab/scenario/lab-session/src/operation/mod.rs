@@ -3,8 +3,10 @@
 //!
 //! When the cluster accepts a command it lists the remaining tasks, and later reports how each ends
 //! (`task.rs`). A task reported as done must also have had its effect (`effect.rs`). The start or
-//! stop of a cluster service is observed on its machine (`service.rs`).
+//! stop of a cluster service is observed on its machine (`service.rs`). At last the members must
+//! have applied the operation's updates (`commit.rs`).
 
+mod commit;
 mod effect;
 mod service;
 mod task;
@@ -18,6 +20,7 @@ use lab_backend::backend::Backend;
 use lab_backend::requests;
 use top::api::{AdminCommand, AdminReply};
 
+use commit::CommitWait;
 use effect::Before;
 pub use service::ServiceWait;
 use task::TaskWait;
@@ -68,6 +71,7 @@ enum Part {
     Reply(RequestId),
     Task(TaskWait),
     Service(ServiceWait),
+    Commit(CommitWait),
 }
 
 /// An operation that has begun. Poll it after every change and at its deadline.
@@ -80,6 +84,8 @@ pub struct Underway {
     /// The first refusal or failure so far.
     outcome: Outcome,
     before: Before,
+    /// The node that has answered a request for a change, until the last part has begun.
+    asked: Option<NodeId>,
     /// The number of requests that were sent again, and when the next one is due.
     retry: (u32, Option<Timestamp>),
 }
@@ -93,6 +99,7 @@ impl Underway {
             requests,
             outcome: Outcome::Succeeded,
             before: Before::default(),
+            asked: None,
             retry: (0, None),
         }
     }
@@ -150,6 +157,7 @@ impl Underway {
         self.left.iter().any(|part| match part {
             Part::Reply(request) => parts_after(world, *request).is_none_or(|it| !it.is_empty()),
             Part::Task(_) | Part::Service(_) => true,
+            Part::Commit(_) => false,
         })
     }
 
@@ -160,6 +168,7 @@ impl Underway {
             Part::Reply(_) => self.retry.1,
             Part::Task(task) => task.deadline(),
             Part::Service(service) => service.deadline(),
+            Part::Commit(_) => None,
         }
     }
 
@@ -198,12 +207,22 @@ impl Underway {
     pub fn poll(&mut self, world: &mut dyn Backend) -> Option<Outcome> {
         while let Some(part) = self.left.front_mut() {
             let (outcome, next) = match part {
-                Part::Reply(request) => (refusal(world, *request), parts_after(world, *request)?),
+                Part::Reply(request) => {
+                    let change = world.asked(*request).filter(|it| it.command.writes());
+                    self.asked = change.map(|it| it.node).or(self.asked);
+                    (refusal(world, *request), parts_after(world, *request)?)
+                }
                 Part::Task(task) => (task.poll(world, &self.before)?, Vec::new()),
                 Part::Service(service) => (service.poll(world)?, Vec::new()),
+                Part::Commit(commit) if commit.is_over(world) => (Outcome::Succeeded, Vec::new()),
+                Part::Commit(_) => return None,
             };
             self.left.pop_front();
             self.left.extend(next);
+            if let Some(asked) = self.asked.take_if(|_| self.left.is_empty()) {
+                self.left
+                    .extend(CommitWait::new(world, asked).map(Part::Commit));
+            }
             if self.outcome == Outcome::Succeeded {
                 self.outcome = outcome;
             }
@@ -218,6 +237,7 @@ impl Underway {
         match self.left.front() {
             Some(Part::Task(task)) => task.words(names),
             Some(Part::Service(service)) => service.words(names),
+            Some(Part::Commit(_)) => "the members to commit it".to_owned(),
             Some(Part::Reply(_)) | None => "the cluster's answer".to_owned(),
         }
     }
