@@ -60,6 +60,8 @@ pub struct Node {
     /// What each snapshot would otherwise derive from `middle` again.
     pub(crate) attached: Vec<(NetworkId, NodeSet)>,
     pub(crate) prepared_hive: Option<Arc<Hive>>,
+    /// The route of the frame that is being handled, if any.
+    pub(crate) arrival: Option<crate::route::Arrival>,
     pub(crate) netft: Slot<Netft>,
     pub(crate) security: Slot<Security>,
     pub(crate) host: Slot<Host>,
@@ -105,6 +107,7 @@ impl Node {
             top: top::Facts::default(),
             attached: Vec::new(),
             prepared_hive: None,
+            arrival: None,
             netft: Slot::new(Netft::default()),
             security: Slot::new(Security::new(entropy)),
             host: Slot::new(Host::default()),
@@ -257,7 +260,9 @@ impl Node {
     #[must_use]
     pub fn snapshot(&self) -> NodeSnapshot {
         let facts = &self.middle;
-        let topology = middle::topology::states_with(facts, &self.attached);
+        // Without a view every interface would be listed, at each of the many steps of a join.
+        let attached = facts.view.as_ref().map_or(&[][..], |_| &self.attached);
+        let topology = middle::topology::states_with(facts, attached);
         NodeSnapshot {
             node: facts.me,
             incarnation: facts.incarnation,

@@ -63,9 +63,9 @@ pub struct NodeSnapshot {
     /// Whether this node believes it holds the witness disk's reservation or the witness share's
     /// lock.
     pub witness_held: bool,
-    /// The networks that are not up, in the cluster's committed state.
+    /// The networks that are not up, in the cluster's committed state; none before the first view.
     pub networks: BTreeMap<NetworkId, NetworkState>,
-    /// The interfaces that are not up, in the cluster's committed state.
+    /// The interfaces that are not up, likewise.
     pub interfaces: BTreeMap<(NodeId, NetworkId), InterfaceState>,
     /// How this node reaches each cluster shared volume.
     pub volumes: BTreeMap<DiskId, VolumeFact>,

@@ -118,6 +118,13 @@ hops!(
     EventLog(eventlog::Output),
 );
 
+/// The route over which a frame has come.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Arrival {
+    network: NetworkId,
+    from: NodeId,
+}
+
 impl Node {
     /// Drops the queued messages of the global update manager (gum). They belong to the previous
     /// view (membership), and the new view reuses their update numbers.
@@ -187,6 +194,7 @@ impl Node {
         if !frame.is_open() && !self.bottom.secured.contains(from) {
             return;
         }
+        self.arrival = Some(Arrival { network, from });
         match frame {
             Frame::Heartbeat(heartbeat) => self.heartbeat(network, from, heartbeat),
             Frame::Host(message) => {
@@ -261,6 +269,7 @@ impl Node {
     pub(crate) fn route(&mut self) {
         for _ in 0..HOPS_MAX {
             let Some(hop) = self.hops.pop_front() else {
+                self.arrival = None;
                 return;
             };
             match hop {
@@ -291,7 +300,19 @@ impl Node {
 
     /// Sends a frame to each node in `to` over all of its routes. Membership messages must arrive
     /// even if a failed route is still considered up.
+    ///
+    /// The receiver thus gets a copy on each network, and may answer each. Only the answer to the
+    /// copy on the best route takes all routes again, and the others go back the way they came.
+    /// Otherwise each exchange would multiply the frames by the number of networks.
     pub(crate) fn send_everywhere(&mut self, to: NodeSet, frame: &Frame) {
+        if let Some(Arrival { network, from }) = self.arrival
+            && to == NodeSet::one(from)
+            && let Some(best) = self.netft.manager.best_route(from)
+            && best != network
+        {
+            let frame = frame.clone();
+            return self.effects.push(Effect::Send { network, to, frame });
+        }
         for (network, peers) in self.netft.manager.routes() {
             let to = to.intersection(peers);
             if !to.is_empty() {
