@@ -131,7 +131,7 @@ impl Storage {
         }
     }
 
-    /// Ends the sessions of a node that has lost power.
+    /// Ends the sessions of a node that has lost its power or its cluster service.
     pub fn lose_node(&mut self, node: NodeId) {
         (0..self.shelves.len()).for_each(|place| self.logout(node, place));
     }

@@ -33,6 +33,7 @@ impl World {
             MachineCommand::ReapService => {
                 server.disk.lose_process();
                 self.end_incarnation(node);
+                self.end_sessions(node);
                 self.state.shares.close(node);
                 self.share_seen();
             }
@@ -111,6 +112,16 @@ impl World {
         self.tell_faults();
         for network in networks {
             self.tell_link(node, network);
+        }
+    }
+
+    /// Ends the sessions of a cluster service that has ended, and with them its SPC-2 reservations.
+    pub(super) fn end_sessions(&mut self, node: NodeId) {
+        let disks = self.storage.disks();
+        let held = Vec::from_iter(disks.filter(|disk| self.storage.holder(*disk) == Some(node)));
+        self.storage.lose_node(node);
+        for disk in held {
+            self.holder_seen(disk, self.storage.holder(disk));
         }
     }
 

@@ -184,6 +184,10 @@ impl World {
         if let Some(holder) = executed.holder {
             self.holder_seen(disk, holder);
         }
+        // The last command of an ended service must not leave a session behind.
+        if self.servers[node.index()].service.is_none() {
+            self.end_sessions(node);
+        }
         if current != incarnation {
             return;
         }
