@@ -30,6 +30,12 @@ pub fn call(lab: &mut dyn Backend, node: NodeId, command: AdminCommand) -> Reque
     request
 }
 
+/// Returns how many requests the lab has sent.
+#[must_use]
+pub fn count(lab: &dyn Backend) -> u64 {
+    lab.requests
+}
+
 /// Drops a request whose reply is not needed. The simulator keeps it for its checkers, except for
 /// the descriptions that a page asks for all the time.
 pub fn forget(lab: &mut dyn Backend, request: RequestId) {

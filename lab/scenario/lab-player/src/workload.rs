@@ -325,8 +325,9 @@ impl Record {
         }
     }
 
-    /// Returns the `verify` rules that the replies have violated.
-    pub(crate) fn broken(&self) -> Vec<Broken> {
+    /// Returns the `verify` rules that the replies have violated. `all` are the clients of the run,
+    /// with this one.
+    pub(crate) fn broken(&self, all: &[Self]) -> Vec<Broken> {
         match &self.worker {
             Worker::Outside | Worker::Probing(_) | Worker::Unable => Vec::new(),
             Worker::Commands(_) | Worker::Sql(_) => {
@@ -336,7 +337,13 @@ impl Record {
                     .collect()
             }
             Worker::Writing(writer) => writer.findings().filter_map(Findings::broken).collect(),
-            Worker::Calling(caller) => caller.findings().broken().into_iter().collect(),
+            Worker::Calling(caller) => {
+                let callers = all.iter().filter_map(|client| match &client.worker {
+                    Worker::Calling(caller) => Some(&**caller),
+                    _ => None,
+                });
+                caller.findings(callers).broken().into_iter().collect()
+            }
         }
     }
 

@@ -251,7 +251,7 @@ impl Played {
         let (entries, plan) = (world.log.entries(), &world.plan);
         let failovers = failover::breakdown(entries, plan);
         let mut violations = limits::exceeded(lab, &failovers, &self.outages, world);
-        violations.extend(self.clients.iter().flat_map(Record::broken));
+        violations.extend(self.clients.iter().flat_map(|it| it.broken(&self.clients)));
         let of_failovers = limits::measured(lab, &failovers, &self.outages, world.now());
         let applications = world.applications();
         let logged = applications.filter(|_| lab.report.keep_logs != Keep::Never);

@@ -261,12 +261,12 @@ fn copy_of(session: &Session) -> Option<Box<Session>> {
     Some(session.copy()?)
 }
 
-fn losses(clients: Vec<Record>, session: &mut Session) -> Vec<String> {
-    let broken = clients.into_iter().flat_map(|mut it| {
-        it.read_back(session.world_mut());
-        it.assess(&[], session.world());
-        it.broken()
-    });
+fn losses(mut clients: Vec<Record>, session: &mut Session) -> Vec<String> {
+    for client in &mut clients {
+        client.read_back(session.world_mut());
+        client.assess(&[], session.world());
+    }
+    let broken = clients.iter().flat_map(|it| it.broken(&clients));
     broken.map(|it| it.what).collect()
 }
 

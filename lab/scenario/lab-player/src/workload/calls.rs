@@ -1,7 +1,8 @@
 //! A management tool that reads and sets a property of the cluster, several calls at a time.
 //!
 //! The property is the health check interval of a resource type that the lab does not use, so
-//! setting it has no side effects.
+//! setting it has no side effects. All tools of a lab use the same property, so their calls form
+//! one history.
 
 use std::time::Duration;
 
@@ -57,7 +58,6 @@ pub(super) struct Caller {
     mix: (u32, u32),
     rng: Rng,
     object: Object,
-    value: u32,
     pending: Vec<Pending>,
     /// When a call was last answered.
     answered_at: Timestamp,
@@ -77,7 +77,6 @@ impl Caller {
             object: Object::Type {
                 label: label.to_owned(),
             },
-            value: FIRST_VALUE,
             pending: Vec::new(),
             answered_at: Timestamp::ZERO,
             history: History::default(),
@@ -85,10 +84,20 @@ impl Caller {
         }
     }
 
-    /// Checks the history so far for linearizability, and returns the violations.
-    pub(super) fn findings(&self) -> Findings {
+    /// Checks the calls of `all` tools so far for linearizability, and returns the violations.
+    pub(super) fn findings<'c>(&self, all: impl Iterator<Item = &'c Self>) -> Findings {
         let mut wrong = self.wrong.clone();
-        if let Some(why) = self.history.objection().filter(|_| wrong.is_wanted) {
+        let mut history = History::default();
+        for caller in all {
+            history.include(&caller.history);
+            for Pending { began, writes, .. } in caller.pending.iter().copied() {
+                if let Some(value) = writes {
+                    let ended = Timestamp::NEVER;
+                    history.wrote(value, Call { began, ended });
+                }
+            }
+        }
+        if let Some(why) = history.objection().filter(|_| wrong.is_wanted) {
             wrong.add(Timestamp::ZERO, why);
         }
         wrong
@@ -148,14 +157,16 @@ impl Caller {
         let is_write = self.rng.below(all.max(1)) >= u64::from(reads);
         let (object, name) = (self.object.clone(), PROPERTY.to_owned());
         let (command, writes) = if is_write {
-            self.value += 1;
-            let value = Value::Dword(self.value);
+            // The lab's count of requests makes the value differ from those of other tools too.
+            let count = u32::try_from(requests::count(backend)).unwrap_or(u32::MAX);
+            let number = FIRST_VALUE.saturating_add(count);
+            let value = Value::Dword(number);
             let command = AdminCommand::SetProperty {
                 object,
                 name,
                 value,
             };
-            (command, Some(self.value))
+            (command, Some(number))
         } else {
             (AdminCommand::GetProperty { object, name }, None)
         };
@@ -168,12 +179,15 @@ impl Caller {
     }
 
     /// Records a finished or timed-out call in the history, and returns whether it succeeded.
-    /// Failed reads and definitely refused writes have no effect, so they are not recorded.
+    /// Failed reads and definitely refused writes have no effect, so they are not recorded. Nor
+    /// are the reads of a tool that verifies nothing.
     fn answered(&mut self, call: Pending, reply: Option<&AdminReply>, now: Timestamp) -> bool {
         let Pending { began, writes, .. } = call;
         match (reply, writes) {
             (Some(AdminReply::Value { value }), None) => {
-                if let Value::Dword(value) = value {
+                if let Value::Dword(value) = value
+                    && self.wrong.is_wanted
+                {
                     self.history.read(*value, Call { began, ended: now });
                 }
                 true

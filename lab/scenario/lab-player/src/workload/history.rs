@@ -45,6 +45,18 @@ impl History {
         *reads = Some((ended.min(call.ended), began.max(call.began)));
     }
 
+    /// Adds the calls that another client has made of the same register.
+    pub(super) fn include(&mut self, other: &Self) {
+        for (value, calls) in &other.values {
+            if let Some(write) = calls.write {
+                self.wrote(*value, write);
+            }
+            if let Some((ended, began)) = calls.reads {
+                self.read(*value, Call { began, ended });
+            }
+        }
+    }
+
     /// Returns why the history is not linearizable; `None` if it is.
     pub(super) fn objection(&self) -> Option<String> {
         let mut spans: Vec<(Timestamp, Timestamp, u32)> = Vec::new();
@@ -150,6 +162,19 @@ mod tests {
         assert_eq!(violation(&[(1, 10, NEVER)], &[(60, 20, 30)]), None);
         // Two concurrent writes may take effect in either order.
         assert_eq!(violation(&[(1, 10, 50), (2, 11, 49)], &[(1, 60, 61)]), None);
+    }
+
+    #[test]
+    fn a_stale_read_is_found_in_the_joint_history_of_two_clients() {
+        let mut writer = History::default();
+        writer.wrote(1, call(10, 20));
+        let mut reader = History::default();
+        reader.read(60, call(1, 2));
+        reader.read(60, call(30, 31));
+        assert_eq!(writer.objection().or(reader.objection()), None);
+        writer.include(&reader);
+        let told = writer.objection().unwrap_or_default();
+        assert!(told.contains("60 was read after 1"), "{told}");
     }
 
     #[test]

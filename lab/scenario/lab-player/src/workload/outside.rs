@@ -113,7 +113,7 @@ impl Record {
             .silent_since
             .map(|_| "it had no answer at the end".to_owned());
         let why = self
-            .broken()
+            .broken(std::slice::from_ref(self))
             .into_iter()
             .map(|it| it.what)
             .chain(silence)

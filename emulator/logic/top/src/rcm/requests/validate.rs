@@ -4,7 +4,7 @@
 //! Facts: reference sections 1.1 (maintenance mode), 1.3, 3, 7 and 9 (error numbers).
 
 use base::{GroupId, NodeId, Notice, ResourceId, ResourceState, ServiceEvent};
-use middle::database::Change;
+use middle::database::{Change, HiveChange};
 use middle::object::StateChange;
 use middle::settings::ReadWriteMode;
 
@@ -147,10 +147,14 @@ pub(crate) fn changes_for(
         | AdminCommand::ListProperties { .. }
         | AdminCommand::Describe { .. } => {
             // With majority reads (DatabaseReadWriteMode 1), a read first commits an empty update
-            // that a majority acknowledges.
-            let mode = turn.middle().settings.read_write_mode;
-            let by_majority = mode == ReadWriteMode::MajorityReadWrite;
-            let barrier = by_majority.then_some(Change::State(StateChange::Barrier));
+            // that a majority acknowledges. Where all members write, it does so only if another
+            // member may have applied a change of the property that this one has only prepared.
+            let waits = match turn.middle().settings.read_write_mode {
+                ReadWriteMode::MajorityReadWrite => true,
+                ReadWriteMode::AllWrite => reads_prepared_value(turn, command),
+                ReadWriteMode::MajorityWrite => false,
+            };
+            let barrier = waits.then_some(Change::State(StateChange::Barrier));
             Ok(barrier.into_iter().collect())
         }
         AdminCommand::SetProperty {
@@ -231,6 +235,19 @@ pub(crate) fn changes_for(
             *create,
         ),
     }
+}
+
+/// Returns whether a command reads a property that the prepared update sets.
+fn reads_prepared_value(turn: &Turn<'_, '_>, command: &AdminCommand) -> bool {
+    let AdminCommand::GetProperty { object, name: read } = command else {
+        return false;
+    };
+    let prepared = turn.middle().prepared.iter();
+    let mut changes = prepared.flat_map(|update| update.changes.iter());
+    changes.any(|change| {
+        matches!(change, Change::Hive(HiveChange::Set { key, name, .. })
+            if name.eq_ignore_ascii_case(read) && key.starts_with(&object.key()))
+    })
 }
 
 fn validate_group(
