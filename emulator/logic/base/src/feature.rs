@@ -121,6 +121,8 @@ features! {
     Sites: V2016..,
     /// A virtual machine whose storage is gone is paused instead of failed.
     StorageResiliency: V2016..,
+    /// A group cannot be moved to the destination of an asynchronously replicated disk.
+    AsynchronousCopyBarsMoves: V2016..=V2016,
     /// Storage Spaces Direct keeps its copies in two racks (campus cluster).
     CampusCluster: V2025..,
     /// A control code of a resource type that times out is logged.

@@ -16,6 +16,9 @@ pub enum VolumeState {
     FileSystemRedirected,
     /// The node has no path to the disk, so its I/O goes through the coordinator (event 5121).
     BlockRedirected,
+    /// The disk is a virtual disk of a pool, which only the coordinator attaches, so this node's
+    /// I/O goes through the coordinator. That is healthy, and no event is logged.
+    Unattached,
     /// I/O waits for a coordinator (event 5120, or 5157 if the pause was `expected`).
     Paused { expected: bool },
     /// Maintenance mode: only the coordinator uses the volume.
@@ -34,7 +37,7 @@ impl VolumeState {
             Self::Offline => "Offline",
             Self::Direct => "Direct",
             Self::FileSystemRedirected => "File System Redirected",
-            Self::BlockRedirected => "Block Redirected",
+            Self::BlockRedirected | Self::Unattached => "Block Redirected",
             Self::Paused { .. } => "Paused",
             Self::Maintenance => "In Maintenance",
             Self::Inaccessible => "Inaccessible",
@@ -49,6 +52,7 @@ impl VolumeState {
             Self::Direct
             | Self::FileSystemRedirected
             | Self::BlockRedirected
+            | Self::Unattached
             | Self::Maintenance => true,
             Self::Offline | Self::Paused { .. } | Self::Inaccessible | Self::DiskFailed => false,
         }
@@ -63,7 +67,7 @@ impl VolumeState {
             Self::Inaccessible => Some(5142),
             Self::DiskFailed => Some(5150),
             Self::Paused { expected: true } => Some(5157),
-            Self::Offline | Self::Direct | Self::Maintenance => None,
+            Self::Offline | Self::Direct | Self::Unattached | Self::Maintenance => None,
         }
     }
 }

@@ -31,7 +31,7 @@ codec!(enum PlacementRule {
 codec!(struct Placement { possible, preferred, avoided, full, rule });
 codec!(enum VolumeState {
     0 = Offline, 1 = Direct, 2 = FileSystemRedirected, 3 = BlockRedirected,
-    4 = Paused { expected }, 5 = Maintenance, 6 = Inaccessible, 7 = DiskFailed,
+    4 = Paused { expected }, 5 = Maintenance, 6 = Inaccessible, 7 = DiskFailed, 8 = Unattached,
 });
 codec!(enum ProductEvent {
     0 = ReplicaPrimary, 1 = ReplicaSecondary, 2 = ReplicaResolving, 3 = Synchronized,

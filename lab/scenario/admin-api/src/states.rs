@@ -129,6 +129,7 @@ mod tests {
         assert_known!(NetworkState, NetworkState: Up, Down, Partitioned, Unavailable);
         assert_known!(InterfaceState, InterfaceState: Up, Failed, Unreachable, Unavailable);
         assert_known!(VolumeState, VolumeState: Offline, Direct, FileSystemRedirected,
-            BlockRedirected, Paused { expected: true }, Maintenance, Inaccessible, DiskFailed);
+            BlockRedirected, Paused { expected: true }, Maintenance, Inaccessible, DiskFailed,
+            Unattached);
     }
 }

@@ -55,6 +55,9 @@ doubts! {
     HostWatchdog: "host-watchdog",
         "Here a resource host that cannot be ended stops its machine after four times \
          DeadlockTimeout; Windows may wait for another time, or follow HangRecoveryAction.";
+    PoolVotes: "pool-votes",
+        "Only a few drives of a pool vote, and its quorum depended on which; Windows may choose \
+         other drives, or move their votes sooner.";
 }
 
 /// A moment at which a doubt has acted.
@@ -80,7 +83,7 @@ pub struct Doubts {
 }
 
 impl Doubts {
-    fn note(&mut self, doubt: Doubt, at: Timestamp, took: Duration) {
+    pub(crate) fn note(&mut self, doubt: Doubt, at: Timestamp, took: Duration) {
         let all = self.acted.entry(doubt).or_default();
         if all.len() == ACTED_MAX {
             all.drain(..ACTED_MAX / 2);

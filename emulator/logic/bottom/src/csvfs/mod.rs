@@ -6,7 +6,8 @@
 //! the file system's metadata, and clusdisk, the cluster disk driver, marks the volume as in use
 //! for it. A volume has only one file, the shared file, which setup made. The other members write
 //! that file in place: directly while they are registered with the disk and have a path to it,
-//! otherwise through the coordinator. Without a coordinator, reads and writes (jobs) wait.
+//! otherwise through the coordinator, as always on a virtual disk of a pool. Without a coordinator,
+//! reads and writes (jobs) wait.
 //!
 //! Two things are unsourced and therefore asserted nowhere: how long jobs wait ([`PAUSE_MAX`]), and
 //! that a lost path causes block redirection rather than file system redirection.
