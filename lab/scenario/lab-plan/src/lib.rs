@@ -219,6 +219,7 @@ impl Plan {
         let disks = storage::disks(lab, &names);
         let pools = products::pools(lab, &names, &disks);
         let replicated = replication::disks(lab, &names);
+        storage::write_kinds(&pools, &replicated, &mut hive);
         let directory = |list: fn(&Directory) -> &Vec<String>| -> &[String] {
             lab.directory.as_ref().map_or(&[], |it| list(it))
         };

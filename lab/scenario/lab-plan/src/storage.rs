@@ -5,9 +5,11 @@ use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use base::restype::Hosted;
-use base::{DiskId, NetworkId};
+use base::{DiskId, NetworkId, NodeSet};
 use lab_file::model::{self, BlockSize, EndpointHost, EndpointKind, Lab, ReservationSupport};
+use middle::database::Hive;
 
+use crate::products::Pool;
 use crate::stations::{STATIONS, STATIONS_MAX};
 use crate::{Names, PlanError, cluster};
 
@@ -112,6 +114,22 @@ pub(crate) fn arrays(lab: &Lab, names: &Names) -> Result<Vec<Array>, PlanError> 
         })
     };
     lab.storage.iter().map(array).collect()
+}
+
+/// Records in the cluster database which disks are virtual or replicated asynchronously.
+pub(crate) fn write_kinds(
+    pools: &[Pool],
+    replicated: &BTreeMap<DiskId, model::Replication<NodeSet>>,
+    hive: &mut Hive,
+) {
+    for disk in pools.iter().flat_map(|pool| pool.disks.keys()) {
+        top::api::disks::set_virtual(hive, *disk);
+    }
+    for (disk, replication) in replicated {
+        if !replication.is_synchronous {
+            top::api::disks::set_destination(hive, *disk, replication.destination);
+        }
+    }
 }
 
 fn located(mut external: model::External, lab: &Lab) -> model::External {

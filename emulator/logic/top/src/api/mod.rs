@@ -3,6 +3,7 @@
 //! Properties are identified by their Windows names; `property` looks them up.
 
 mod description;
+pub mod disks;
 pub mod fault_domains;
 mod hang;
 pub mod private;
@@ -13,7 +14,7 @@ mod task;
 use std::collections::BTreeMap;
 
 use base::migration::Migration;
-use base::{DiskId, GroupId, NetworkId, NodeId, ResourceId};
+use base::{DiskId, GroupId, NetworkId, NodeId, NodeSet, ResourceId};
 use bottom::csvfs::PageIo;
 use middle::database::Value;
 use middle::settings::{NodeSettings, Witness};
@@ -217,6 +218,8 @@ pub enum AdminCommand {
     },
     /// From Storage Spaces Direct: whether any virtual disk is degraded.
     ReportSpaces { degraded: bool },
+    /// From asynchronous replication: the nodes that are at the destination of a disk now.
+    ReportDestination { disk: DiskId, nodes: NodeSet },
     /// Wait for the end of a task. Answered by `Done` if it has succeeded and by `Refused` with the
     /// cause if it has failed. The command is not forwarded: a member that is not responsible for
     /// the group or node refuses it with ERROR_HOST_NODE_NOT_GROUP_OWNER.
@@ -414,6 +417,7 @@ wire::codec!(enum AdminCommand {
     62 = ResumeReplica { resource, node },
     63 = ReportReplicas { resource, report },
     64 = ReportSpaces { degraded },
+    65 = ReportDestination { disk, nodes },
     70 = AwaitTask { task },
 });
 wire::codec!(enum DrainFailback { 0 = Immediate, 1 = Policy });

@@ -205,6 +205,7 @@ pub fn command_text(command: &AdminCommand, names: &Names) -> String {
         AdminCommand::ReportReplicas { resource: id, .. } => {
             format!("record the replicas of {}", resource(id))
         }
+        AdminCommand::ReportDestination { .. } => "record the direction of replication".to_owned(),
         AdminCommand::ReportSpaces { .. } => "record the health of virtual disks".to_owned(),
         AdminCommand::DeleteResourceType { name } => format!("unregister resource type {name}"),
     }

@@ -328,6 +328,11 @@ impl Products {
                 let group = self.sql.groups.get_mut(resource);
                 group.into_iter().for_each(|it| it.called(request));
             }
+            AdminCommand::ReportDestination { disk, .. } => {
+                if let Some(report) = self.replication.reports.get_mut(disk) {
+                    report.called(request);
+                }
+            }
             AdminCommand::MoveGroup { .. } | AdminCommand::OnlineGroup { .. }
                 if self
                     .sql

@@ -161,6 +161,10 @@ impl ReplicatedDisk {
         }
     }
 
+    pub(super) fn is_synchronous(&self) -> bool {
+        self.settings.is_synchronous
+    }
+
     pub(super) fn timeout(&self) -> Duration {
         self.settings.timeout
     }

@@ -6,10 +6,12 @@ use std::time::Duration;
 
 use base::{DiskId, NodeId, NodeSet, ProductEvent, ResourceId, ResourceState};
 use lab_plan::Plan;
+use top::api::{AdminCommand, disks};
 
 use super::inputs::{Inputs, Turn};
 use super::product::{Faults, Product, Service};
 use super::replicated_disk::{ReplicatedDisk, Situation};
+use super::request::Request;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Replication {
@@ -21,6 +23,8 @@ pub(super) struct Replication {
     published: Vec<(NodeSet, NodeSet)>,
     /// The nodes that are trying to bring a disk online on a copy that may not take over.
     refused: BTreeSet<(DiskId, NodeId)>,
+    /// The report of each asynchronous disk's destination to the cluster.
+    pub reports: BTreeMap<DiskId, Request>,
 }
 
 impl Replication {
@@ -68,6 +72,10 @@ impl Product for Replication {
             }
             disk.update(cluster.situation(disk, owner), turn);
             turn.effects.changes_held_writes |= disk.holds_writes() != held_writes;
+            if !disk.is_synchronous() {
+                let report = self.reports.entry(*id).or_default();
+                report_destination(report, *id, disk.destination(), owner, turn);
+            }
             let logger = owner.or(disk.source().intersection(inputs.awake).first());
             let logger = logger.or(inputs.awake.first()).zip(cluster.resource);
             for event in std::mem::take(&mut disk.events) {
@@ -97,6 +105,25 @@ impl Product for Replication {
 
     fn detection_time(&self, _: &Plan) -> Option<Duration> {
         self.disks.values().map(ReplicatedDisk::timeout).max()
+    }
+}
+
+/// Tells the cluster the destination of a disk, unless it knows it. The report goes to the disk's
+/// owner, so that it precedes a move that an administrator asks for next.
+fn report_destination(
+    report: &mut Request,
+    disk: DiskId,
+    nodes: NodeSet,
+    owner: Option<NodeId>,
+    turn: &mut Turn<'_>,
+) {
+    report.poll(turn);
+    if let Some(member) = owner.and_then(turn.inputs.snapshot)
+        && disks::destination(&member.hive, disk) != nodes
+        && report.is_idle()
+    {
+        let command = AdminCommand::ReportDestination { disk, nodes };
+        report.send(member.node, command, turn);
     }
 }
 

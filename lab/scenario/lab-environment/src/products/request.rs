@@ -1,5 +1,5 @@
-//! Tracks a request that the model of SQL Server or Storage Spaces Direct sends to the cluster
-//! service, with a timeout and a retry delay.
+//! Tracks a request that the model of a product sends to the cluster service, with a timeout and a
+//! retry delay.
 
 use std::time::Duration;
 

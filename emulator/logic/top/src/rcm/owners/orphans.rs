@@ -22,6 +22,7 @@ use crate::rcm::model::{CORE_GROUP, GroupSettings};
 use crate::rcm::owners::isolated::Isolations;
 use crate::rcm::owners::queue::{queued, unqueue_on_arrival};
 use crate::rcm::report::Then;
+use crate::rcm::storage::replicated::barred;
 use crate::rcm::turn::Turn;
 
 /// The maximum number of changes that the placement of one group adds to an update.
@@ -201,7 +202,8 @@ impl Groups {
         if self.is_stopping() {
             up.remove(turn.me());
         }
-        turn.model.possible_owners(group, up)
+        turn.model
+            .possible_owners(group, up.difference(barred(turn, group)))
     }
 
     /// Returns the nodes that own, or are about to get, a group which shares an anti-affinity class
@@ -283,9 +285,8 @@ pub(crate) fn default_owner(turn: &Turn<'_, '_>, group: GroupId, owner: NodeId) 
 
 /// Returns whether a node is a member and a possible owner of a group, even if it is paused.
 pub(crate) fn can_host(turn: &Turn<'_, '_>, group: GroupId, node: NodeId) -> bool {
-    turn.model
-        .possible_owners(group, members(turn))
-        .contains(node)
+    let nodes = members(turn).difference(barred(turn, group));
+    turn.model.possible_owners(group, nodes).contains(node)
 }
 
 /// Returns whether a group of virtual machines stays with its isolated owner (reference section

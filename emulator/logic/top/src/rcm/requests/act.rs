@@ -58,6 +58,7 @@ impl Supervisor {
             | AdminCommand::ResumeReplica { .. }
             | AdminCommand::ReportReplicas { .. }
             | AdminCommand::ReportSpaces { .. }
+            | AdminCommand::ReportDestination { .. }
             | AdminCommand::AwaitTask { .. }
             | AdminCommand::VolumeIo { .. }
             | AdminCommand::ControlResource { .. }

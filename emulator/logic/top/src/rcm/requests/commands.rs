@@ -339,6 +339,7 @@ pub(crate) fn handler(
         | AdminCommand::ResumeReplica { .. }
         | AdminCommand::ReportReplicas { .. }
         | AdminCommand::ReportSpaces { .. }
+        | AdminCommand::ReportDestination { .. }
         | AdminCommand::AwaitTask { .. }
         | AdminCommand::SetProperty { .. } => Ok(turn.me()),
     }

@@ -10,6 +10,7 @@ use middle::settings::ReadWriteMode;
 
 use super::commands::Refusal;
 use super::fault_domains;
+use crate::api::disks::destination_change;
 use crate::api::{AdminCommand, code};
 use crate::rcm::groups::{Groups, persist};
 use crate::rcm::model::Model;
@@ -86,6 +87,9 @@ pub(crate) fn changes_for(
             validate_replica_report(turn, *resource, report)
         }
         AdminCommand::ReportSpaces { degraded } => Ok(vec![space_degraded(*degraded)]),
+        AdminCommand::ReportDestination { disk, nodes } => {
+            Ok(vec![Change::Hive(destination_change(*disk, *nodes))])
+        }
         AdminCommand::OnlineGroup { group } => {
             validate_group(turn, &supervisor.groups, *group, true)
         }

@@ -2,5 +2,6 @@
 
 pub(super) mod devices;
 pub(super) mod mount;
+pub(super) mod replicated;
 pub(super) mod volumes;
 pub(super) mod witness;

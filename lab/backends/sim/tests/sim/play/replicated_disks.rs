@@ -355,3 +355,29 @@ fn no_write_that_was_acknowledged_while_in_sync_is_lost() {
         "no force has lost a write"
     );
 }
+
+#[test]
+fn server_2016_moves_no_role_to_an_asynchronous_copy_until_that_is_the_source() {
+    let release = |year| format!("name: SQLCLU\n  release: {year}");
+    let run = |year, keys, steps| {
+        passing(keys, &[("name: SQLCLU", &release(year)), VERIFY], steps);
+    };
+    let steps = "
+  - { do: move, role: DB1, to: W1, refused: 5016 }
+  - { do: move, role: DB1, to: E2 }
+  - { do: pause, node: E1 }
+  - { do: move, role: DB1, refused: 5071 }
+  - { do: resume, node: E1 }
+  - { do: offline, role: DB1 }
+  - { do: force-source, lun: san/data, to: site(west) }
+  - { do: move, role: DB1, to: W1 }
+  - { do: online, role: DB1, run: 1m }
+  - { do: move, role: DB1, to: E1, refused: 5016 }
+  - expect: { role: DB1, is: online, node: W1 }";
+    run(2016, ", mode: asynchronous", steps);
+    let moves = "
+  - { do: move, role: DB1, to: W1, run: 1m }
+  - expect: { replicated-disk: san/data, source: site(west) }";
+    run(2016, "", moves);
+    run(2019, ", mode: asynchronous", moves);
+}
