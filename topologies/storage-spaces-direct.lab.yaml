@@ -45,9 +45,9 @@ scenario:
     steps:
       - fault: { node: [n3, n4], do: power-off }
       - expect: { virtual-disk: pool/cheap, is: detached, within: 1m }
-      - expect: { volume: safe/csv, is: direct, node: [n1, n2], within: 2m }
+      - expect: { volume: safe/csv, is: direct, node: owner-of(safe), within: 2m }
       - expect: { pool: pool, is: degraded }
-  - name: one more drive, and the pool has lost its quorum although the cluster has not
+  - name: one more drive that votes, and the pool has lost its quorum although the cluster has not
     steps:
       - fault: { array: pool, do: fail-drives, on: n2, count: 1 }
       - expect: [{ pool: pool, is: read-only, within: 10s }, { cluster: quorate }]

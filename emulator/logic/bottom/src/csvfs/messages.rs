@@ -23,6 +23,8 @@ pub struct Role {
     pub redirected: bool,
     /// Maintenance mode.
     pub maintenance: bool,
+    /// The disk is a virtual disk of a pool, so all I/O goes through the coordinator.
+    pub is_virtual: bool,
     /// The present owner got the volume by a move, not by a failover.
     pub planned: bool,
     /// The nodes that are members of the cluster now.

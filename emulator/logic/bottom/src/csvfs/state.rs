@@ -54,6 +54,7 @@ fn online(known: &Known, owner: NodeId) -> VolumeState {
         _ if role.maintenance => VolumeState::Maintenance,
         _ if role.redirected => VolumeState::FileSystemRedirected,
         _ if owner == known.me => VolumeState::Direct,
+        _ if role.is_virtual => VolumeState::Unattached,
         Some(true) => VolumeState::Direct,
         Some(false) => VolumeState::BlockRedirected,
         // The node is still registering, so the state stays until the result is known.

@@ -51,15 +51,29 @@ impl Builder<'_> {
                 .for_each(|it| it.owner = it.owner.take().or(owner.clone()));
         }
         self.index_resources();
-        for record in self
-            .inventory
-            .all(Kind::VolumeState)
-            .iter()
-            .filter(|it| is_redirected_by_fault(it))
-        {
+        Ok(())
+    }
+
+    /// Marks the volumes that are redirected because of a fault, and the nodes without a path.
+    fn add_redirections(&mut self, is_direct: bool) {
+        for record in self.inventory.all(Kind::VolumeState) {
             let Some(at) = self.resources.find(record.name()).first().copied() else {
                 continue;
             };
+            let volume = &self.snapshot.resources[at];
+            let group = self
+                .snapshot
+                .groups
+                .iter()
+                .find(|it| it.name == volume.group);
+            let owner = group.and_then(|it| it.owner.as_ref());
+            let is_owner = owner
+                .zip(record.get("Node"))
+                .is_some_and(|(owner, node)| owner.eq_ignore_ascii_case(node));
+            let is_virtual = is_direct || volume.name.starts_with("Cluster Virtual Disk");
+            if !is_redirected_by_fault(record, is_virtual && !is_owner) {
+                continue;
+            }
             let private = &mut self.snapshot.resources[at].private;
             let state = Value::Text(record.get("StateInfo").unwrap_or_default().to_owned());
             private.insert("StateInfo".to_owned(), state);
@@ -82,7 +96,6 @@ impl Builder<'_> {
                 ),
             }
         }
-        Ok(())
     }
 
     fn add_volume(&mut self, record: &Record) -> Result<usize, Problem> {
@@ -157,6 +170,7 @@ impl Builder<'_> {
     /// Direct.
     pub(super) fn add_storage(&mut self) {
         let (is_direct, inventory) = (self.is_direct(), self.inventory);
+        self.add_redirections(is_direct);
         let (listed, tiers) = (inventory.all(Kind::VirtualDisk), inventory.all(Kind::Tier));
         let disks = self.snapshot.resources.iter_mut();
         let disks = disks.filter(|it| it.resource_type == ResourceKind::PhysicalDisk.label());
@@ -204,8 +218,9 @@ impl Builder<'_> {
 }
 
 /// Returns whether a volume's I/O is redirected because of a fault. Redirection is normal for ReFS,
-/// for tiers, and for a virtual disk on the nodes that do not own it.
-fn is_redirected_by_fault(state: &Record) -> bool {
+/// for tiers, and for a virtual disk on a node that does not own it (`is_unattached`). Windows may
+/// give the same reason for that as for a lost path.
+fn is_redirected_by_fault(state: &Record, is_unattached: bool) -> bool {
     const USUAL: [&str; 5] = [
         "NotFileSystemRedirected",
         "NotBlockRedirected",
@@ -213,9 +228,13 @@ fn is_redirected_by_fault(state: &Record) -> bool {
         "FileSystemTiering",
         "StorageSpaceNotAttached",
     ];
-    let reasons = ["FileSystemRedirectedIOReason", "BlockRedirectedIOReason"];
-    let mut reasons = reasons
-        .iter()
+    if is_unattached && matches!(state.get("StateInfo"), Some("BlockRedirected" | "4")) {
+        return false;
+    }
+    let block_reason = (!is_unattached).then_some("BlockRedirectedIOReason");
+    let mut reasons = ["FileSystemRedirectedIOReason"]
+        .into_iter()
+        .chain(block_reason)
         .filter_map(|it| state.get(it))
         .flat_map(|it| it.split(", "))
         .peekable();

@@ -13,7 +13,7 @@ use bottom::clusdisk::PAGE_BYTES;
 use bottom::csvfs::{IoRefusal, IoResult, PageIo, Phase, Role};
 use middle::database::{Change, Hive, HiveChange, Value};
 
-use crate::api::{AdminReply, code};
+use crate::api::{AdminReply, code, disks};
 use crate::rcm::Output;
 use crate::rcm::groups::Groups;
 use crate::rcm::model::{Model, ResourceSettings};
@@ -186,8 +186,8 @@ impl Supervisor {
         let is_read = source.is_some_and(|source| Arc::ptr_eq(&source, hive));
         let role = |(id, disk): &(ResourceId, DiskId)| {
             let flags = match self.groups.volumes.told.get(disk).filter(|_| is_read) {
-                Some(told) => [told.redirected, told.maintenance],
-                None => read_flags(hive, *id),
+                Some(told) => *told,
+                None => read_flags(hive, *id, *disk),
             };
             (*disk, self.role(turn, *id, flags))
         };
@@ -198,7 +198,8 @@ impl Supervisor {
         }
     }
 
-    fn role(&self, turn: &Turn<'_, '_>, id: ResourceId, flags: [bool; 2]) -> Role {
+    /// Returns `flags` with the present owner and state of the volume.
+    fn role(&self, turn: &Turn<'_, '_>, id: ResourceId, flags: Role) -> Role {
         let members = members(turn);
         let settings = turn.model.resources.get(&id);
         let group = settings.map(|settings| settings.group);
@@ -211,7 +212,6 @@ impl Supervisor {
         } else {
             turn.reported_state(id)
         };
-        let [redirected, maintenance] = flags;
         let cause = row.map(|row| row.cause).unwrap_or_default();
         Role {
             owner,
@@ -220,10 +220,9 @@ impl Supervisor {
                 ResourceState::Failed => Phase::Failed,
                 _ => Phase::Down,
             },
-            redirected,
-            maintenance,
             planned: matches!(cause, StateChangeCause::Move | StateChangeCause::Shutdown),
             members,
+            ..flags
         }
     }
 }
@@ -238,8 +237,14 @@ impl Groups {
     }
 }
 
-/// Returns whether a shared volume is redirected, and whether it is in maintenance mode.
-fn read_flags(hive: &Hive, id: ResourceId) -> [bool; 2] {
+/// Returns the part of a shared volume's role that is stored in the database.
+fn read_flags(hive: &Hive, id: ResourceId, disk: DiskId) -> Role {
     let key = ResourceSettings::key(id);
-    [REDIRECTED, MAINTENANCE].map(|name| hive.dword(&key, name).unwrap_or(0) != 0)
+    let is_set = |name| hive.dword(&key, name).unwrap_or(0) != 0;
+    Role {
+        redirected: is_set(REDIRECTED),
+        maintenance: is_set(MAINTENANCE),
+        is_virtual: disks::is_virtual(hive, disk),
+        ..Role::default()
+    }
 }

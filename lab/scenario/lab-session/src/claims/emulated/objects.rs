@@ -143,7 +143,12 @@ fn fits(state: VolumeState, word: VolumeKeyword) -> bool {
         VolumeKeyword::Offline => state == VolumeState::Offline,
         VolumeKeyword::Direct => state == VolumeState::Direct,
         VolumeKeyword::FileSystemRedirected => state == VolumeState::FileSystemRedirected,
-        VolumeKeyword::BlockRedirected => state == VolumeState::BlockRedirected,
+        VolumeKeyword::BlockRedirected => {
+            matches!(
+                state,
+                VolumeState::BlockRedirected | VolumeState::Unattached
+            )
+        }
         VolumeKeyword::Paused => matches!(state, VolumeState::Paused { .. }),
         VolumeKeyword::Maintenance => state == VolumeState::Maintenance,
         VolumeKeyword::Inaccessible => state == VolumeState::Inaccessible,

@@ -321,7 +321,7 @@ impl Client<'_> {
             VolumeKeyword::Direct => {
                 Answer::from(state == VolumeState::Direct).min(is_spared.max(Answer::Unsure))
             }
-            VolumeKeyword::BlockRedirected => (state == VolumeState::BlockRedirected).into(),
+            VolumeKeyword::BlockRedirected => (state.label() == "Block Redirected").into(),
             VolumeKeyword::Paused => matches!(state, VolumeState::Paused { .. }).into(),
             _ => Answer::Unsure,
         });
