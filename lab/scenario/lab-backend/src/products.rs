@@ -1,12 +1,15 @@
 //! Runs the lab's models of SQL Server, Hyper-V, Storage Spaces Direct and replicated disks (the
 //! products), in the same way on every backend.
 
+use std::time::Duration;
+
 use base::{NodeId, Notice, Timestamp};
 use lab_environment::products::{Effects, Inputs, Products};
 use lab_environment::storage::Rule;
 
 use crate::backend::{self, Backend, MachineCommand};
 use crate::checkers::{Change, is_active};
+use crate::doubts::Doubt;
 use crate::{Due, io_hold, requests};
 
 /// Updates the product models if the lab has changed or a timer is due. A backend calls it before
@@ -31,6 +34,11 @@ fn update(world: &mut dyn Backend) {
     }
     wake_at(world, products.deadline());
     *world.untouched_state_mut().outside.products_mut() = products;
+    if effects.rests_on_pool_votes {
+        let now = world.now();
+        let doubts = &mut world.untouched_state_mut().doubts;
+        doubts.note(Doubt::PoolVotes, now, Duration::ZERO);
+    }
     if effects.changes_held_writes {
         world.untouched_state_mut().touch_all();
     }

@@ -14,6 +14,7 @@ mod health;
 mod inputs;
 mod instance;
 mod log;
+mod pool_votes;
 mod primary;
 mod product;
 mod replica;
@@ -84,6 +85,8 @@ pub struct Effects {
     pub sources: Option<BTreeMap<DiskId, NodeSet>>,
     /// Whether a replicated disk has begun or ceased to hold writes.
     pub changes_held_writes: bool,
+    /// Whether the quorum of a pool depends on which of its drives vote.
+    pub rests_on_pool_votes: bool,
 }
 
 /// The state of all products of a lab.

@@ -16,7 +16,8 @@ use top::api::{AdminCommand, SPACE_DEGRADED};
 use top::rcm::ResourceParameters;
 
 use super::ProductFault;
-use super::inputs::{Inputs, Turn};
+use super::inputs::Turn;
+use super::pool_votes::Votes;
 use super::product::Product;
 use super::request::Request;
 
@@ -34,6 +35,8 @@ pub struct Spaces {
     detached: BTreeSet<DiskId>,
     /// The drives in maintenance mode, as array index and drive number.
     maintenance: BTreeSet<(usize, u32)>,
+    /// The votes of each pool, by array index.
+    votes: BTreeMap<usize, Votes>,
     shown: States,
     request: Request,
 }
@@ -62,7 +65,7 @@ pub struct Drive {
 }
 
 impl Drive {
-    fn votes(&self) -> bool {
+    pub(super) fn is_sound(&self) -> bool {
         self.is_connected && !self.has_failed
     }
 }
@@ -101,7 +104,7 @@ impl Spaces {
     pub fn lost_without(&self, pool: &Pool, drives: &[u32]) -> Vec<DiskId> {
         let is_out = |it: &&Drive| {
             let is_in_maintenance = self.maintenance.contains(&(pool.array, it.number));
-            !it.votes() || is_in_maintenance || drives.contains(&it.number)
+            !it.is_sound() || is_in_maintenance || drives.contains(&it.number)
         };
         let out = self.drives(pool.array).iter().filter(is_out);
         let out = |copies| without_copy(pool, copies, &out);
@@ -147,9 +150,9 @@ impl Spaces {
         let drives = self.drives_now(pool, present, turn);
         let unused = drives
             .iter()
-            .filter(|it| !it.votes() || it.is_in_maintenance);
+            .filter(|it| !it.is_sound() || it.is_in_maintenance);
         let is_whole = unused.clone().next().is_none();
-        let state = match has_quorum(pool, &drives, &turn.inputs) {
+        let state = match self.has_quorum(pool, &drives, present, turn) {
             false => PoolState::ReadOnly,
             true if is_whole => PoolState::Healthy,
             true => PoolState::Degraded,
@@ -166,6 +169,35 @@ impl Spaces {
             states.disks.insert(*disk, state);
         }
         states.drives.insert(pool.array, drives);
+    }
+
+    /// Returns whether a pool has quorum. A tie is won with a witness or with most of the nodes;
+    /// this reproduces Microsoft's table of outcomes.
+    ///
+    /// In a campus cluster (two racks) each rack has one vote instead, because such a cluster
+    /// survives the loss of a rack and one more node. So has each node of a nested mirror, which
+    /// survives the loss of a node and one more drive.
+    fn has_quorum(
+        &mut self,
+        pool: &Pool,
+        drives: &[Drive],
+        present: NodeSet,
+        turn: &mut Turn<'_>,
+    ) -> bool {
+        let has_witness = turn.inputs.plan.settings.witness != Witness::None;
+        let nodes = pool.nodes();
+        let is_nested = pool.disks.values().any(|it| pool.is_nested(*it));
+        if pool.domains.len() == 2 && (nodes.len() > 2 || is_nested) {
+            let sound = drives.iter().filter(|drive| drive.is_sound());
+            let sound: NodeSet = sound.map(|drive| drive.node).collect();
+            let works = |domain: &&NodeSet| !domain.intersection(sound).is_empty();
+            return pool.domains.iter().filter(works).count() + usize::from(has_witness) >= 2;
+        }
+        let wins_tie = has_witness || 2 * nodes.intersection(present).len() > nodes.len();
+        let votes = self.votes.entry(pool.array).or_default();
+        let tally = votes.update(pool, drives, wins_tie, turn);
+        turn.effects.rests_on_pool_votes |= tally.is_in_doubt;
+        tally.has_quorum
     }
 
     fn drives_now(&self, pool: &Pool, present: NodeSet, turn: &Turn<'_>) -> Vec<Drive> {
@@ -289,25 +321,6 @@ fn failed_drives(pool: &Pool, node: NodeId, faults: &[ProductFault]) -> u32 {
         _ => 0,
     });
     counts.fold(0, u32::saturating_add)
-}
-
-/// Returns whether a pool has quorum. Each drive has a vote, and a witness breaks a tie; this
-/// reproduces Microsoft's table of outcomes. In a campus cluster (two racks) each rack has one vote
-/// instead, because such a cluster survives the loss of a rack and one more node. So has each
-/// node of a nested mirror, which survives the loss of a node and one more drive.
-fn has_quorum(pool: &Pool, drives: &[Drive], inputs: &Inputs<'_>) -> bool {
-    let working = |nodes: NodeSet| {
-        let inside = drives.iter().filter(|it| nodes.contains(it.node));
-        inside.map(|it| u32::from(it.votes())).sum::<u32>()
-    };
-    let is_nested = pool.disks.values().any(|it| pool.is_nested(*it));
-    let (have, total) = match pool.domains[..] {
-        [one, other] if pool.nodes().len() > 2 || is_nested => {
-            (working(one).min(1) + working(other).min(1), 2)
-        }
-        _ => (working(pool.nodes()), pool.drives * pool.nodes().len()),
-    };
-    2 * have + u32::from(inputs.plan.settings.witness != Witness::None) > total
 }
 
 /// Returns whether all data of a disk with this many copies has a copy outside the `failed` nodes.

@@ -155,6 +155,8 @@ impl RunReport {
             Verdict::Failed => {
                 !acted.is_empty() || limits.any(|it| !it.is_met() && rests_on_it(it))
             }
+            // The choice of voters can save a pool as well as lose it.
+            Verdict::Passed if doubt == Doubt::PoolVotes => !acted.is_empty(),
             Verdict::Passed => limits.any(rests_on_it),
             Verdict::Inconclusive | Verdict::NotApplicable => false,
         }
