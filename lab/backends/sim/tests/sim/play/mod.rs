@@ -17,6 +17,8 @@ mod lost_links;
 mod lost_owners;
 mod majority;
 mod operations;
+mod ordering;
+mod pools;
 mod quarantine;
 mod questions;
 mod recovery;
