@@ -57,12 +57,11 @@ scenario:
 
   - name: names-are-not-kept
     fault: { directory: netbios, do: down }
-  - name: only-warns
+  - name: the-name-moves-all-the-same
     do: move
     role: fs1
     expect:
       - { role: fs1, is: online, node: changed, within: 60s }
-      - { event: 1078, within: 60s }
   - name: heal-netbios
     do: heal
 

@@ -16,7 +16,7 @@ pub(super) fn cases() -> Vec<Case> {
         a_name_that_loses_its_registration_says_so(),
         netbios_is_bound_until_2016(),
         netbios_is_gone_from_2016_on(),
-        a_silent_netbios_name_server_only_warns(),
+        an_online_address_logs_no_1078(),
         the_quota_keeps_a_name_offline(),
         a_deleted_object_is_made_anew(),
         a_deleted_object_fails_the_name(),
@@ -268,10 +268,10 @@ fn netbios_is_gone_from_2016_on() -> Case {
     }
 }
 
-fn a_silent_netbios_name_server_only_warns() -> Case {
+fn an_online_address_logs_no_1078() -> Case {
     Case {
-        id: "domain/a-silent-netbios-name-server-only-warns".into(),
-        title: "A NetBIOS name server that does not answer costs event 1078 and not the name"
+        id: "domain/an-online-address-logs-no-1078".into(),
+        title: "While WINS is silent, event 1078 is logged only if the address stays offline"
             .into(),
         clauses: &["OS-3"],
         source: &[("9", Mark::Stated)],
@@ -280,8 +280,10 @@ fn a_silent_netbios_name_server_only_warns() -> Case {
             trial.form(&in_domain(""))?;
             is_online(trial)?;
             let mark = come_online_during(trial, "{ directory: netbios, do: down }")?;
-            is_online(trial)?;
-            is_told(trial, mark, 1078)
+            trial.run(secs(120));
+            let is_logged = !trial.logged(mark, 1078).is_empty();
+            let is_online = trial.seen().state("fs/ip") == ResourceState::Online;
+            trial.check("no online address has the event", !(is_logged && is_online))
         }),
     }
 }

@@ -25,7 +25,7 @@ scenario:
   - { do: move, group: db, expect: { event: 1257, within: 1m } }
   - { do: heal, expect: { group: db, is: online, within: 1m } }
   - fault: { directory: netbios, do: down }
-  - { do: move, group: db, expect: { event: 1078, within: 1m } }
+  - { do: move, group: db, expect: { group: db, is: online, node: changed, within: 1m } }
   - { do: heal, expect: { group: db, is: online, within: 1m } }
   - { do: offline, group: db, expect: { group: db, is: offline, within: 1m } }
   - fault: { directory: netbios, do: take-name, account: DB }

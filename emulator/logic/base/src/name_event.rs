@@ -13,7 +13,6 @@ pub(crate) fn name_event_label(event: u16) -> Option<String> {
 
 fn of_name(event: u16) -> Option<&'static str> {
     Some(match event {
-        1078 => "is not registered with the NetBIOS name server",
         1149 => "leaves all its records in DNS: they could not be removed",
         1150 => "leaves its pointer records in DNS: they could not be removed",
         1151 => "leaves its address records in DNS: they could not be removed",

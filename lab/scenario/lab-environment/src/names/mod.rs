@@ -62,8 +62,6 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(15 * 60);
 const DNS_TIMEOUT: Duration = Duration::from_secs(15);
 /// The event for a NetBIOS name that belongs to another system.
 const NETBIOS_TAKEN: u16 = 1214;
-/// The event for a failed registration with the WINS server.
-const WINS_FAILED: u16 = 1078;
 
 /// The clock readings at the time of a directory operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -393,7 +391,8 @@ impl Names {
         };
         let (status, event) = match registered {
             Registered::Fully => (0, None),
-            Registered::ServerSilent => (code::TIMEOUT, Some(WINS_FAILED)),
+            // Event 1078 is about an address that cannot come online, not about a name.
+            Registered::ServerSilent => (code::TIMEOUT, None),
             Registered::Taken => (code::DUPLICATE_NAME, Some(NETBIOS_TAKEN)),
         };
         outcome.report.netbios = Some(status);

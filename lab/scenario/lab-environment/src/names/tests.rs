@@ -339,7 +339,6 @@ fn trouble_of_the_name_servers_only_warns() {
         (DirectoryFault::Dns(dns::Fault::Down), 1258),
         (DirectoryFault::Dns(dns::Fault::RefuseUpdates), 1257),
         (DirectoryFault::DnsSlow(Duration::from_secs(60)), 1258),
-        (DirectoryFault::WinsDown, 1078),
     ];
     for (fault, number) in cases {
         let mut lab = Lab::of(Generation::V2012);
@@ -354,6 +353,16 @@ fn trouble_of_the_name_servers_only_warns() {
         (late.report.dns, late.delay),
         (Some(0), Duration::from_secs(3))
     );
+}
+
+#[test]
+fn a_silent_netbios_name_server_shows_only_in_the_status() {
+    let mut lab = Lab::of(Generation::V2012);
+    lab.fail(DirectoryFault::WinsDown);
+    let outcome = lab.online(FS1);
+    assert_eq!(outcome.refused, None);
+    assert_eq!(outcome.report.netbios, Some(code::TIMEOUT));
+    assert!(events(&outcome).is_empty());
 }
 
 #[test]
