@@ -18,6 +18,7 @@ fn of_name(event: u16) -> Option<&'static str> {
         1151 => "leaves its address records in DNS: they could not be removed",
         1259 => "leaves the records of its old name in DNS: they could not be removed",
         1196 => "is not registered in DNS",
+        1206 => "keeps its old password: it could not be changed",
         1214 => "is another computer's NetBIOS name",
         1215 => "is no longer registered on its node",
         1256 => "is not registered in DNS: its zone takes no dynamic updates",

@@ -24,8 +24,9 @@ use crate::store::{Guid, Name};
 use base::WallTime;
 use std::time::Duration;
 
-/// Age at which a password is renewed, unless the domain's policy says otherwise.
-pub const PASSWORD_AGE: Duration = Duration::from_secs(30 * 24 * 3_600);
+/// Age at which a password is renewed: three quarters of the default maximum age of 30 days, in
+/// whole days. Microsoft's support states this for Server 2012 R2.
+pub const PASSWORD_AGE: Duration = Duration::from_secs(22 * 24 * 3_600);
 
 /// The kind of a cluster's computer object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

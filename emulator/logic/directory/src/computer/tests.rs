@@ -331,10 +331,10 @@ fn clocks_too_far_apart_keep_a_name_from_logging_on() {
 }
 
 #[test]
-fn a_password_is_renewed_after_thirty_days_and_the_old_one_is_kept_if_that_fails() {
+fn a_password_is_renewed_after_22_days_and_the_old_one_is_kept_if_that_fails() {
     let mut lab = Lab::both_online();
-    assert_eq!(lab.vco.due(), Some(WallTime(NOW.0 + 30 * DAY)));
-    lab.now = WallTime(NOW.0 + 30 * DAY);
+    assert_eq!(lab.vco.due(), Some(WallTime(NOW.0 + 22 * DAY)));
+    lab.now = WallTime(NOW.0 + 22 * DAY);
     let own = Caller::Account(lab.vco.kept.guid.unwrap());
     let old = lab.vco.kept.clone();
     let mut vco = lab.vco.clone();
@@ -342,7 +342,7 @@ fn a_password_is_renewed_after_thirty_days_and_the_old_one_is_kept_if_that_fails
     let (vco, next) = lab.play(vco, own, first);
     assert_eq!(next, Next::Done);
     assert_ne!(vco.kept.password, old.password);
-    assert_eq!(vco.due(), Some(WallTime(lab.now.0 + 30 * DAY)));
+    assert_eq!(vco.due(), Some(WallTime(lab.now.0 + 22 * DAY)));
     lab.vco = vco;
     assert_eq!(lab.vco_online(), Next::Done);
     let mut stale = Computer::new(lab.vco.settings.clone(), old.clone());

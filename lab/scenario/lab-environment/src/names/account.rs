@@ -28,6 +28,8 @@ const SERVICE_ACCOUNT: &str = "clussvc";
 const NORMAL_ACCOUNT: &str = "66048";
 /// The event that is logged when a computer object's password has been changed.
 const PASSWORD_CHANGED: u16 = 1636;
+/// The event that is logged when that has failed.
+const PASSWORD_KEPT: u16 = 1206;
 
 /// The cluster's state for managing its computer objects.
 #[derive(Clone, Debug)]
@@ -301,7 +303,7 @@ impl Accounts {
         result.unwrap_or_else(|| LifecycleResult::unchanged(account))
     }
 
-    /// Renews the password of a name when it is old enough.
+    /// Renews the password of a name when it is old enough. Server 2003 never does.
     pub(super) fn rotate(
         &mut self,
         services: &mut dyn Services,
@@ -309,6 +311,9 @@ impl Accounts {
         account: &NameAccount,
         at: &At,
     ) -> Option<LifecycleResult> {
+        if !self.generation.has(Feature::ClusterNameObject) {
+            return None;
+        }
         self.run_lifecycle(services, (name, account), at, |_, _, computer, entropy| {
             computer.due().filter(|due| *due <= at.clocks.node)?;
             let caller = computer
@@ -419,10 +424,10 @@ pub(super) fn event(event: Event) -> NameEvent {
     }
 }
 
-/// Returns the event for a renewed password.
-pub(super) fn renewed() -> NameEvent {
+/// Returns the event for a renewal of a password, which may have `failed`.
+pub(super) fn renewal(failed: Option<Event>) -> NameEvent {
     NameEvent {
-        number: PASSWORD_CHANGED,
-        status: status::SUCCESS,
+        number: failed.map_or(PASSWORD_CHANGED, |_| PASSWORD_KEPT),
+        status: failed.map_or(status::SUCCESS, |it| it.status),
     }
 }

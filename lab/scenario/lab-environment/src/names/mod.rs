@@ -375,8 +375,8 @@ impl Names {
         let report = &mut outcome.report;
         report.kerberos = Some(lived.failed.map_or(0, |event| event.status));
         report.account = (lived.account != settings.account).then_some(lived.account);
-        let event = lived.failed.map_or_else(account::renewed, account::event);
-        report.events.push(event);
+        report.events.push(account::renewal(lived.failed));
+        report.events.extend(lived.failed.map(account::event));
     }
 
     fn register_netbios(&mut self, asker: &Asker, name: &str, outcome: &mut Outcome) {

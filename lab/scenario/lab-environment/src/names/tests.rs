@@ -373,10 +373,10 @@ fn a_node_that_is_cut_from_the_directory_cannot_bring_a_name_online_there() {
 }
 
 #[test]
-fn a_password_is_renewed_when_it_is_thirty_days_old() {
+fn a_password_is_renewed_when_it_is_22_days_old() {
     let mut lab = Lab::both_online(Generation::V2022);
     let before = lab.kept[&FS1].password.clone();
-    for (days, renewed) in [(29, false), (30, true)] {
+    for (days, renewed) in [(21, false), (22, true)] {
         lab.clocks.node = WallTime(WALL_START.0 + days * DAY);
         lab.clocks.directory = lab.clocks.node;
         let (asker, parameters) = (lab.asker(FS1), lab.parameters(FS1));
@@ -388,6 +388,20 @@ fn a_password_is_renewed_when_it_is_thirty_days_old() {
     assert_ne!(kept.password, before);
     let now = lab.clocks.directory;
     assert!(lab.store(|store| store.authenticate("FS1$", &kept.password, now).is_ok()));
+}
+
+#[test]
+fn a_password_that_cannot_be_renewed_is_logged_every_day_and_fails_nothing() {
+    let mut lab = Lab::both_online(Generation::V2012R2);
+    lab.fail(DirectoryFault::ControllerDown);
+    for days in [22, 23] {
+        lab.clocks.node = WallTime(WALL_START.0 + days * DAY);
+        lab.clocks.directory = lab.clocks.node;
+        let outcome = lab.names.again(&lab.asker(FS1), &lab.parameters(FS1));
+        assert!(events(&outcome).contains(&1206));
+        assert_eq!(outcome.refused, None);
+        lab.keep(FS1, outcome);
+    }
 }
 
 #[test]
