@@ -22,6 +22,12 @@ pub(crate) fn former_ids(id: &str) -> Vec<String> {
         _ => Vec::new(),
     };
     match id {
+        "domain/an-online-address-logs-no-1078" => {
+            vec!["domain/a-silent-netbios-name-server-only-warns".to_owned()]
+        }
+        "shared-volume/a-move-of-the-coordinator-is-no-failure" => {
+            vec!["shared-volume/a-move-of-the-coordinator-is-an-expected-pause".to_owned()]
+        }
         "events/1126" => vec!["events/1125".to_owned()],
         "events/1658" => vec!["events/1568".to_owned()],
         _ => (1..=6).flat_map(ids).collect(),

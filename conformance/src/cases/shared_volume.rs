@@ -15,7 +15,7 @@ pub(super) fn cases() -> Vec<Case> {
         disks_appear_everywhere_and_belong_to_one_node(),
         what_one_node_writes_every_node_reads(),
         a_node_without_a_way_to_the_disk_goes_through_the_coordinator(),
-        a_move_of_the_coordinator_is_an_expected_pause(),
+        a_move_of_the_coordinator_is_no_failure(),
         the_loss_of_the_coordinator_pauses_and_loses_nothing(),
         in_maintenance_mode_only_the_coordinator_writes(),
         a_coordinator_without_paths_queues_its_writes(),
@@ -135,10 +135,12 @@ fn a_node_without_a_way_to_the_disk_goes_through_the_coordinator() -> Case {
     }
 }
 
-fn a_move_of_the_coordinator_is_an_expected_pause() -> Case {
+fn a_move_of_the_coordinator_is_no_failure() -> Case {
     Case {
-        id: "shared-volume/a-move-of-the-coordinator-is-an-expected-pause".into(),
-        title: "While another node is made the coordinator the volume pauses, with 5157".into(),
+        id: "shared-volume/a-move-of-the-coordinator-is-no-failure".into(),
+        title:
+            "A planned move of the coordinator logs neither 5120 nor 5157, which report failures"
+                .into(),
         clauses: &["BOT-4"],
         source: &[("9", Mark::Stated)],
         generations: SINCE_2008R2,
@@ -151,10 +153,11 @@ fn a_move_of_the_coordinator_is_an_expected_pause() -> Case {
             trial.within(EVENTUALLY, "n2 owns the volume", |seen| {
                 seen.owner("vol") == Some("n2")
             })?;
-            let states = entered(trial, mark, "n1");
-            let ids: Vec<_> = states.iter().filter_map(|it| it.event_id()).collect();
-            trial.check("n1 logs 5157", ids.contains(&5157))?;
-            trial.check("and not 5120", !ids.contains(&5120))
+            read(trial, "n3", "before")?;
+            [5120, 5157].into_iter().try_for_each(|id| {
+                let nodes = trial.logged(mark, id);
+                trial.check(&format!("event {id} is not logged"), nodes.is_empty())
+            })
         }),
     }
 }
@@ -248,7 +251,14 @@ fn a_volume_that_does_not_recover_is_inaccessible() -> Case {
             [5120, 5142].into_iter().try_for_each(|id| {
                 let nodes = trial.logged(mark, id);
                 trial.check(&format!("event {id} is logged"), !nodes.is_empty())
-            })
+            })?;
+            for node in trial.logged(mark, 5142) {
+                let words = format!("node: {node}, resource: vol/csv, value: x");
+                let told = trial.answer(format!("{{ do: write-volume, {words} }}"))?;
+                let is_refused = matches!(told, Told::Refused(..));
+                trial.check(&format!("{node} cannot write"), is_refused)?;
+            }
+            Ok(())
         }),
     }
 }

@@ -174,7 +174,7 @@ pub enum Notice {
     VolumeFailed { disk: DiskId, fault: VolumeFault },
     /// The reservation was given back.
     DiskReleased { disk: DiskId },
-    /// This node's access mode for a cluster shared volume changed (events 5120 to 5157).
+    /// This node's access mode for a cluster shared volume changed (events 5120 to 5150).
     SharedVolume { disk: DiskId, state: VolumeState },
     /// The lock of the global update manager moved.
     LockOwner { owner: NodeId },

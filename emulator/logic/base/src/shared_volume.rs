@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-/// How a node reaches a cluster shared volume (reference section 9, events 5120 to 5157). The
+/// How a node reaches a cluster shared volume (reference section 9, events 5120 to 5150). The
 /// *coordinator* is the node that owns the volume. Which state follows from which cause is
 /// unsourced beyond what those events say.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
@@ -19,7 +19,8 @@ pub enum VolumeState {
     /// The disk is a virtual disk of a pool, which only the coordinator attaches, so this node's
     /// I/O goes through the coordinator. That is healthy, and no event is logged.
     Unattached,
-    /// I/O waits for a coordinator (event 5120, or 5157 if the pause was `expected`).
+    /// I/O waits for a coordinator (event 5120). A planned move or offline is `expected`, and logs
+    /// nothing: 5157, too, reports a failure.
     Paused { expected: bool },
     /// Maintenance mode: only the coordinator uses the volume.
     Maintenance,
@@ -66,8 +67,11 @@ impl VolumeState {
             Self::FileSystemRedirected | Self::BlockRedirected => Some(5121),
             Self::Inaccessible => Some(5142),
             Self::DiskFailed => Some(5150),
-            Self::Paused { expected: true } => Some(5157),
-            Self::Offline | Self::Direct | Self::Unattached | Self::Maintenance => None,
+            Self::Paused { expected: true }
+            | Self::Offline
+            | Self::Direct
+            | Self::Unattached
+            | Self::Maintenance => None,
         }
     }
 }

@@ -1,7 +1,7 @@
 //! CSVFS, the file system of cluster shared volumes: every member reads and writes, and one of them
 //! coordinates.
 //!
-//! Clauses: BOT-4. Facts: reference section 9, events 5120, 5121, 5142, 5150 and 5157. The
+//! Clauses: BOT-4. Facts: reference section 9, events 5120, 5121, 5142 and 5150. The
 //! coordinator is the owner of the disk resource, so resource control chooses it. It alone changes
 //! the file system's metadata, and clusdisk, the cluster disk driver, marks the volume as in use
 //! for it. A volume has only one file, the shared file, which setup made. The other members write

@@ -268,7 +268,7 @@ fn a_pause_that_the_owner_begins_in_order_is_expected() {
     offline.phase = Phase::Down;
     bench.becomes(offline);
     assert_eq!(bench.state(), VolumeState::Paused { expected: true });
-    assert_eq!(bench.events(), [Some(5157)]);
+    assert_eq!(bench.events(), [None]);
 }
 
 #[test]
