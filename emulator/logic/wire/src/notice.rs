@@ -14,7 +14,9 @@ codec!(enum WitnessVerdict { 0 = Won, 1 = Lost, 2 = Unreachable });
 codec!(enum NetworkState { 0 = Unavailable, 1 = Down, 2 = Partitioned, 3 = Up });
 codec!(enum InterfaceState { 0 = Unavailable, 1 = Failed, 2 = Unreachable, 3 = Up });
 codec!(enum ServerChange { 0 = Came, 1 = Went, 2 = Changed });
-codec!(enum VolumeFault { 0 = Missing, 1 = Unreadable, 2 = Corrupt, 3 = Repaired });
+codec!(enum VolumeFault {
+    0 = Missing, 1 = Unreadable, 2 = Corrupt, 3 = Repaired, 4 = Unreachable, 5 = Unlisted,
+});
 codec!(enum EntryName {
     0 = Open, 1 = Close, 2 = Online, 3 = Offline, 4 = Terminate, 5 = LooksAlive, 6 = IsAlive,
     7 = Arbitrate, 8 = Release, 9 = ResourceControl, 10 = ResourceTypeControl,

@@ -11,7 +11,7 @@ impl Notice {
             Self::Halted { reason } => reason.event_id(),
             Self::ConnectionRefused { reason, .. } => reason.event_id(),
             Self::SharedVolume { state, .. } => state.event_id(),
-            Self::VolumeFailed { fault, .. } => Some(fault.event_id()),
+            Self::VolumeFailed { fault, .. } => fault.event_id(),
             Self::OfResource { event, .. } => Some(event.id()),
             Self::OfService { event } => Some(event.id()),
             Self::OfProduct { event, .. } => Some(event.id()).filter(|id| *id != 0),

@@ -159,8 +159,12 @@ impl ConnectionRefusal {
 pub enum VolumeFault {
     /// The disk has no partition table, and so lacks the expected signature.
     Missing,
-    /// Reading the disk failed.
+    /// The disk does not answer when it is to come online.
+    Unreachable,
+    /// Reading the disk failed when it was to come online.
     Unreadable,
+    /// A health check could not list the root directory.
+    Unlisted,
     /// The disk has no valid file system.
     Corrupt,
     /// The file system is marked as corrupt, and is checked and repaired before it is mounted.
@@ -168,14 +172,15 @@ pub enum VolumeFault {
 }
 
 impl VolumeFault {
-    /// Returns the Windows event id of this defect.
+    /// Returns the Windows event id of this defect, if it has one.
     #[must_use]
-    pub fn event_id(self) -> u16 {
+    pub fn event_id(self) -> Option<u16> {
         match self {
-            Self::Missing => 1034,
-            Self::Unreadable => 1035,
-            Self::Corrupt => 1037,
-            Self::Repaired => 1066,
+            Self::Missing | Self::Unreachable => Some(1034),
+            Self::Unreadable => Some(1035),
+            Self::Corrupt => Some(1037),
+            Self::Repaired => Some(1066),
+            Self::Unlisted => None,
         }
     }
 }

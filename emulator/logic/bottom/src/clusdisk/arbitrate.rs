@@ -5,7 +5,7 @@
 //! finds its key missing and loses. If n1 has lost power, the key is still there after the wait, so
 //! n2 preempts n1's reservation and removes all other keys before it reports the disk as held.
 
-use base::{Notice, Timestamp};
+use base::{Notice, Timestamp, VolumeFault};
 use scsi::pr::{InAction, Keys, Out, Reservation};
 use scsi::{Command, Outcome};
 
@@ -26,8 +26,7 @@ impl Disk {
             if purpose == Purpose::Register && end.is_invalid_operation() {
                 self.say(Notice::DiskWithoutReservations { disk: self.id });
             }
-            self.lose_arbitration(!matches!(end, Outcome::ReservationConflict));
-            return;
+            return self.arbitration_failed(end);
         };
         match purpose {
             Purpose::Register => self.send(Purpose::ReadHolder, read(InAction::ReadReservation)),
@@ -123,6 +122,16 @@ impl Disk {
         self.doubted = None;
         self.renewal = Renewal::first(now);
         self.report(Report::Held);
+    }
+
+    /// Ends an arbitration whose command has failed.
+    pub(super) fn arbitration_failed(&mut self, end: &Outcome) {
+        let unreachable = !matches!(end, Outcome::ReservationConflict);
+        // A disk that knows no reservations has been found.
+        if unreachable && !end.is_invalid_operation() && self.is_coming_online && !self.retaking {
+            self.say_of_volume(VolumeFault::Unreachable);
+        }
+        self.lose_arbitration(unreachable);
     }
 
     pub(super) fn lose_arbitration(&mut self, unreachable: bool) {

@@ -87,6 +87,9 @@ pub(super) struct Disk {
     pub(super) reader: Option<RootReader>,
     /// The repair policy, if the listing in `reader` precedes a mount.
     pub(super) mounting: Option<Repair>,
+    /// Whether the last arbitration or listing began for Online of the disk's resource. Only then
+    /// is a failure event 1034 or 1035.
+    pub(super) is_coming_online: bool,
     /// Present if the disk carries a cluster shared volume, or did.
     pub(super) sharing: Option<Sharing>,
     /// Present if the machine mounts a file system from the disk.
@@ -126,6 +129,7 @@ impl Disk {
             unasked: None,
             reader: None,
             mounting: None,
+            is_coming_online: false,
             sharing: None,
             file_system: None,
             flight: None,
@@ -256,6 +260,12 @@ impl Disk {
     fn begin(&mut self, request: Request) {
         let spc2 = self.timing.fence == DiskFence::ReserveRelease;
         self.is_witness |= request == Request::Arbitrate { for_quorum: true };
+        self.is_coming_online = match request {
+            Request::Arbitrate { for_quorum } => !for_quorum,
+            Request::Mount { .. } => true,
+            Request::Check | Request::ChallengeEarly => false,
+            _ => self.is_coming_online,
+        };
         match request {
             Request::Release if self.phase == Phase::Idle => self.report(Report::Released),
             Request::Arbitrate { .. } | Request::Release if spc2 => self.begin_spc2(&request),

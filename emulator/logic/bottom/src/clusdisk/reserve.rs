@@ -136,7 +136,7 @@ impl Disk {
             // An SPC-2 reservation ends when the path is lost, so there is no time for a retry.
             Spc2::Renew if *end == Outcome::PathLost => self.lose(),
             Spc2::Renew => self.unanswered(now, end),
-            _ if !good => self.lose_arbitration(!conflict),
+            _ if !good => self.arbitration_failed(end),
             Spc2::Claim | Spc2::Contest if disturbed || purpose == Spc2::Contest => {
                 let wait = self.timing.settle_wait.max(self.timing.interval) + SILENCE;
                 self.phase = Phase::Settling { until: now + wait };

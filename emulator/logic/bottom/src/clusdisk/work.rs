@@ -146,7 +146,12 @@ impl Disk {
     }
 
     pub(super) fn unusable(&mut self, fault: VolumeFault) {
-        self.say_of_volume(fault);
+        self.say_of_volume(match fault {
+            VolumeFault::Missing | VolumeFault::Unreadable if !self.is_coming_online => {
+                VolumeFault::Unlisted
+            }
+            fault => fault,
+        });
         self.report(Report::Checked { ok: false });
     }
 

@@ -406,6 +406,8 @@ fn result_text(result: EntryResult) -> String {
 fn volume_text(disk: &str, fault: VolumeFault) -> String {
     match fault {
         VolumeFault::Missing => format!("{disk} has no partition table"),
+        VolumeFault::Unreachable => format!("{disk} is not found"),
+        VolumeFault::Unlisted => format!("the root directory of {disk} cannot be listed"),
         VolumeFault::Unreadable => format!("the volume of {disk} cannot be read"),
         VolumeFault::Corrupt => format!("the file system of {disk} is corrupt"),
         VolumeFault::Repaired => {

@@ -66,17 +66,20 @@ fn a_check_lists_the_root_of_the_volume() {
 }
 
 #[test]
-fn a_check_of_a_blank_or_damaged_disk_says_no_and_why() {
+fn a_check_or_mount_of_a_blank_or_damaged_disk_says_no_and_why() {
+    let repair = crate::clusdisk::Repair::Never;
     let mut damaged = laid_out(512, volume::Reserve::Nothing);
     damaged[1 << 20..2 << 20].fill(0xff);
-    for (image, fault) in [
-        (vec![0; 64 << 20], VolumeFault::Missing),
-        (damaged, VolumeFault::Corrupt),
+    let blank = vec![0; 64 << 20];
+    for (request, image, fault) in [
+        (Request::Mount { repair }, &blank, VolumeFault::Missing),
+        (Request::Check, &blank, VolumeFault::Unlisted),
+        (Request::Check, &damaged, VolumeFault::Corrupt),
     ] {
         let mut bench = Bench::new();
         bench.hold();
-        bench.ask(Request::Check);
-        answer_from(&mut bench, &image, 512);
+        bench.ask(request);
+        answer_from(&mut bench, image, 512);
         assert_eq!(bench.reports(), [Report::Checked { ok: false }]);
         assert_eq!(bench.notices, [Notice::VolumeFailed { disk: DISK, fault }]);
     }
