@@ -131,8 +131,6 @@ events! {
         WitnessUnreachable = 1573, "no cluster can be formed, the witness is not reached";
         /// An administrator raised the functional level.
         FunctionalLevelRaised = 1594, "the functional level of the cluster was raised";
-        /// This node reaches some configured nodes, but not all active members.
-        NotAllReached = 1652, "no cluster could be joined, some nodes are not reached";
         /// This node reaches no other node.
         NobodyReached = 1653, "no cluster could be joined, no other node is reached";
         /// An administrator's request to raise the functional level was refused.

@@ -334,6 +334,8 @@ pub enum Notice {
     GroupIncomplete { group: GroupId },
     /// Communication with `peer` was lost and is back, and `peer` stayed a member (event 1592).
     ConnectionRestored { peer: NodeId },
+    /// This node cannot join the running cluster: it has no route to these members (event 1652).
+    MembersNotReached { members: NodeSet },
     /// A resource host process runs.
     HostStarted { host: HostId },
     /// A resource host process ended (event 1146).

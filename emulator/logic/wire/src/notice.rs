@@ -60,7 +60,7 @@ codec!(enum ServiceEvent {
     0 = ConnectivityIncomplete, 1 = JoinFailed, 2 = DatabaseNotWritten, 3 = FormFailed,
     4 = NoConnectivity, 5 = ConnectivityLost, 6 = WitnessNotUpdated, 7 = ConfigurationOutdated,
     8 = WitnessUnhealthy, 9 = WitnessNotArbitrated, 10 = OnlyRestrictedNetwork,
-    11 = WitnessUnreachable, 12 = NotAllReached, 13 = NobodyReached, 14 = VersionsMixed,
+    11 = WitnessUnreachable, 13 = NobodyReached, 14 = VersionsMixed,
     15 = FunctionalLevelRaised, 16 = FunctionalLevelKept, 17 = QuorumLogCorrupt,
     18 = ServiceHung, 19 = HangRecovery,
 });
@@ -153,6 +153,7 @@ codec!(enum Notice {
     101 = OfService { event },
     102 = GroupIncomplete { group },
     103 = ConnectionRestored { peer },
+    104 = MembersNotReached { members },
     110 = ConnectionTried { peer, network, attempt },
     111 = OwnerChosen { group, node, placement },
     112 = EntryPointCalled { resource, host, entry },

@@ -51,6 +51,7 @@ impl Notice {
             Self::WitnessFailed => Some(1558),
             Self::CloudWitnessUnreachable => Some(1658),
             Self::ConnectionRestored { .. } => Some(1592),
+            Self::MembersNotReached { .. } => Some(1652),
             // Event 1635 is the informational variant of 1069. No source says when Windows logs it.
             Self::RestartScheduled { .. } => Some(1635),
             Self::NodeQuarantined { .. } => Some(1672),

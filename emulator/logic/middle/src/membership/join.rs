@@ -164,6 +164,7 @@ impl Membership {
                 self.excluded_while_joining(cx, from, view.epoch, out)
             }
             Message::Quarantined => self.told_of_quarantine(out),
+            Message::Unreached { members } => self.mesh.told_of_unreached(cx, members, out),
             Message::Ended => out.push(Output::Ended { node: from }),
             Message::Left { incarnation } => out.push(Output::Left {
                 node: from,
@@ -316,7 +317,7 @@ impl Membership {
             return;
         }
         self.strangers.remove(from);
-        let meshed = cx.facts.members().without(from).is_subset(gossip.reachable);
+        let meshed = self.mesh.admits(cx, from, gossip, out);
         if meshed && cx.bottom.reachable.contains(from) && self.leads(cx) {
             self.open(cx, self.epoch.max(epoch) + 1, out);
         }

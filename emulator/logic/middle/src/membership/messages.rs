@@ -65,6 +65,8 @@ pub enum Message {
     },
     /// To a node that may not join: it is quarantined.
     Quarantined,
+    /// To a node that may not join: it has no route to these members.
+    Unreached { members: NodeSet },
     /// The sender was evicted or the cluster goes on without it: its service ends now.
     Ended,
     /// This incarnation of the sender was stopped gracefully, and its service ends now.
@@ -150,6 +152,7 @@ wire::codec!(enum Message {
     4 = Installed { view },
     5 = Excluded { view, members, authority, formed },
     6 = Quarantined,
+    10 = Unreached { members },
     7 = Ended,
     8 = Left { incarnation },
 });

@@ -24,6 +24,7 @@
 
 mod clique;
 mod join;
+mod mesh;
 mod messages;
 mod quarantine;
 mod regroup;
@@ -105,6 +106,7 @@ pub struct Membership {
     /// The nodes that were removed for not answering, with their incarnation and the time; see
     /// `keeps_out`.
     removed: BTreeMap<NodeId, (Option<base::Incarnation>, Timestamp)>,
+    mesh: mesh::Mesh,
     /// The quarantined nodes whose join was refused, with their incarnation.
     turned_away: BTreeMap<NodeId, base::Incarnation>,
     /// Whether this incarnation's join was refused because of quarantine.

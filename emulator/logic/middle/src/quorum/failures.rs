@@ -1,5 +1,5 @@
 //! Logs failures to form a cluster and failures of the witness (reference section 9: events 1092,
-//! 1562, 1564, 1573, 1652, 1653 and 1658).
+//! 1562, 1564, 1573, 1653 and 1658).
 //!
 //! No source says when Windows gives up forming a cluster. Here a node logs the failure once per
 //! run of its service, after the arbitration timeout, and keeps looking for a cluster.
@@ -18,18 +18,11 @@ impl Quorum {
         }
     }
 
-    /// Logs that no cluster was formed in time, and whether other nodes are reachable.
+    /// Logs that no cluster was formed in time, and whether no other node is reachable.
     pub(super) fn tell_not_formed(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         let others = cx.facts.settings.configured().without(cx.facts.me);
-        let reached = others.intersection(cx.bottom.reachable);
-        if reached != others {
-            let nobody = reached.is_empty();
-            let event = if nobody {
-                ServiceEvent::NobodyReached
-            } else {
-                ServiceEvent::NotAllReached
-            };
-            self.tell_once(event, out);
+        if !others.is_empty() && others.intersection(cx.bottom.reachable).is_empty() {
+            self.tell_once(ServiceEvent::NobodyReached, out);
         }
         self.tell_once(ServiceEvent::FormFailed, out);
     }

@@ -191,6 +191,7 @@ fn component_and_level(notice: &Notice) -> (Component, ClusterLogLevel) {
         Notice::Joined { .. }
         | Notice::SponsorsAsked { .. }
         | Notice::SponsorsSilent
+        | Notice::MembersNotReached { .. }
         | Notice::NodeAdded { .. }
         | Notice::JoinerQuarantined { .. }
         | Notice::Quarantined
@@ -276,7 +277,6 @@ fn of_service(event: ServiceEvent) -> Component {
         | ServiceEvent::FunctionalLevelKept => Component::Core,
         ServiceEvent::JoinFailed
         | ServiceEvent::FormFailed
-        | ServiceEvent::NotAllReached
         | ServiceEvent::NobodyReached
         | ServiceEvent::VersionsMixed => Component::Jpm,
         ServiceEvent::DatabaseNotWritten

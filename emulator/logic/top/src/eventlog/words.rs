@@ -164,6 +164,9 @@ pub fn notice_text(notice: &Notice, names: &dyn Naming) -> String {
             "no cluster is formed with {have} of {total} votes, {needed} needed: the newest \
              configuration may be elsewhere"
         ),
+        Notice::MembersNotReached { members } => {
+            format!("cannot join: it does not reach {}", names.nodes(*members))
+        }
         Notice::NotAMember => "is not known to the cluster as a member".to_owned(),
         Notice::CloudWitnessUnreachable => "the cloud witness is not reached".to_owned(),
         Notice::WitnessNeeded { have, needed } => {

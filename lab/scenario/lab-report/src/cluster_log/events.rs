@@ -50,6 +50,7 @@ const SYSTEM: &[(u16, &str)] = &[
     (1564, "the witness failed to arbitrate for the file share"),
     (1573, "no cluster is formed, because the witness was not accessible"),
     (1592, "this node lost communication with cluster node '{node}', which is back"),
+    (1652, "a connection could not be established to nodes of the cluster; {words}"),
     (1672, "node '{node}' has been quarantined."),
     (1673, "node '{node}' has entered the isolated state"),
     (4869, "the watchdog has lost contact with the 'ClusSvc.exe' process"),

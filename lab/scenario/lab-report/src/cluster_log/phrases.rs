@@ -101,6 +101,10 @@ impl<'a> Phrases<'a> {
                 self.view = (0, NodeSet::EMPTY);
                 Vec::new()
             }
+            Notice::MembersNotReached { members } => {
+                let text = format!("Node {me}: No connection to node(s) {}", numbers(members));
+                vec![(Component::Jpm, text)]
+            }
             Notice::Joined { formed: false } => {
                 vec![(Node, format!("Node {me}: stage: 'Join Succeeded'"))]
             }
