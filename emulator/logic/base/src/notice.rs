@@ -336,6 +336,13 @@ pub enum Notice {
     ConnectionRestored { peer: NodeId },
     /// This node cannot join the running cluster: it has no route to these members (event 1652).
     MembersNotReached { members: NodeSet },
+    /// Guests wait for `span` before they may move to `node`, which is asked whether it can use
+    /// their shared volume.
+    VolumeAwaited {
+        disk: DiskId,
+        node: NodeId,
+        span: Duration,
+    },
     /// A resource host process runs.
     HostStarted { host: HostId },
     /// A resource host process ended (event 1146).

@@ -154,6 +154,7 @@ codec!(enum Notice {
     102 = GroupIncomplete { group },
     103 = ConnectionRestored { peer },
     104 = MembersNotReached { members },
+    105 = VolumeAwaited { disk, node, span },
     110 = ConnectionTried { peer, network, attempt },
     111 = OwnerChosen { group, node, placement },
     112 = EntryPointCalled { resource, host, entry },

@@ -234,6 +234,8 @@ fn payload_name(payload: &Payload) -> String {
         Payload::Rcm(rcm::Message::Reply { .. }) => "rcm reply",
         Payload::Rcm(rcm::Message::ClaimCoreGroup) => "rcm claim-core-group",
         Payload::Rcm(rcm::Message::StartProvider { .. }) => "rcm start-provider",
+        Payload::Rcm(rcm::Message::AskVolume { .. }) => "rcm ask-volume",
+        Payload::Rcm(rcm::Message::HasVolume { .. }) => "rcm has-volume",
         Payload::EventLog(_) => "eventlog offer",
         Payload::Csvfs(csvfs::Message::Request { .. }) => "csvfs request",
         Payload::Csvfs(csvfs::Message::Reply { .. }) => "csvfs reply",

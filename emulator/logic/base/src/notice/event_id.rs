@@ -113,6 +113,7 @@ impl Notice {
             | Self::AntiAffinityConflict { .. }
             | Self::GroupWaits { .. }
             | Self::LostOwnerAwaited { .. }
+            | Self::VolumeAwaited { .. }
             | Self::StopDeadlines { .. }
             | Self::DrainEnded { completed: true }
             | Self::VirtualServer { .. }

@@ -235,6 +235,7 @@ fn component_and_level(notice: &Notice) -> (Component, ClusterLogLevel) {
         | Notice::AntiAffinityConflict { .. }
         | Notice::GroupWaits { .. }
         | Notice::LostOwnerAwaited { .. }
+        | Notice::VolumeAwaited { .. }
         | Notice::GroupUnmonitored { .. }
         | Notice::GroupMonitored { .. }
         | Notice::GroupIncomplete { .. }

@@ -285,6 +285,9 @@ pub fn notice_text(notice: &Notice, names: &dyn Naming) -> String {
             let (group, with) = (group(id), group(with));
             format!("group {group} stays offline: {with} is on this node")
         }
+        Notice::VolumeAwaited {
+            disk: id, node: to, ..
+        } => format!("guests wait until {} can use {}", node(to), disk(id)),
         Notice::LostOwnerAwaited {
             group: id,
             node: lost,

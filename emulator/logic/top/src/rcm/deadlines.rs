@@ -10,6 +10,8 @@ base::timers! {
     pub(crate) enum NodeTimer {
         /// The leader of the view places the groups that have waited for a preferred owner.
         Placement,
+        /// Moves that wait for their target's shared volume are tried again.
+        Readiness,
         /// This node has been without quorum for so long that it must terminate its resources.
         SelfFence,
         /// AddEvictDelay has passed since the last eviction.

@@ -187,6 +187,11 @@ pub enum Message {
     /// To the owner of a group: an administrator has started a group that comes after it, so it is
     /// to start too. There is no reply.
     StartProvider { group: base::GroupId },
+    /// To the target of a guest's move: whether it can use the shared volume on this disk. Answered
+    /// by `HasVolume` if it can; otherwise the sender asks again.
+    AskVolume { disk: base::DiskId },
+    /// The sender can use the shared volume on this disk.
+    HasVolume { disk: base::DiskId },
 }
 
 /// An input of the resource control manager.
@@ -315,6 +320,8 @@ wire::codec!(enum Message {
     1 = Reply { request, reply, applied },
     2 = ClaimCoreGroup,
     3 = StartProvider { group },
+    4 = AskVolume { disk },
+    5 = HasVolume { disk },
 });
 wire::codec!(enum EntryPoint {
     0 = Open(spec),

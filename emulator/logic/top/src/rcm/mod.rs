@@ -268,6 +268,7 @@ impl Manager for Rcm {
                 Due::Resource(id) => resources.resource_due(turn, groups, id),
                 Due::Group(id) => supervisor.group_due(turn, id),
                 Due::Node(NodeTimer::Placement) => groups.place_orphans(turn),
+                Due::Node(NodeTimer::Readiness) => supervisor.readiness_due(turn),
                 Due::Node(NodeTimer::SelfFence) => groups.fence_self(),
                 Due::Node(NodeTimer::Stop) => groups.end_stop(turn),
                 Due::Node(NodeTimer::Additions) => admin.additions_due(turn, supervisor),

@@ -287,7 +287,7 @@ fn is_busy(world: &dyn Backend) -> bool {
 /// The stages of a regroup do not count, because a node without quorum repeats them for ever.
 fn activity(notice: &Notice) -> Option<Duration> {
     match notice {
-        Notice::LostOwnerAwaited { span, .. } => Some(*span),
+        Notice::LostOwnerAwaited { span, .. } | Notice::VolumeAwaited { span, .. } => Some(*span),
         Notice::PeerLost { .. }
         | Notice::NodeRemoved { .. }
         | Notice::NodeIsolationEnded { .. }

@@ -16,6 +16,7 @@ use super::owners::drain::DrainStatus;
 use super::owners::fence::SelfFence;
 use super::owners::lost::LostNodes;
 use super::owners::ownership::Ownership;
+use super::owners::readiness::Readiness;
 use super::stop::Shutdown;
 use super::storage::volumes::Volumes;
 use super::storage::witness::WitnessResource;
@@ -44,6 +45,7 @@ pub(crate) struct Groups {
     pub members: NodeSet,
     pub ownership: Ownership,
     pub planned: Planned,
+    pub readiness: Readiness,
     pub lost: LostNodes,
     pub self_fence: SelfFence,
     pub volumes: Volumes,
@@ -64,6 +66,7 @@ impl Groups {
             members: NodeSet::EMPTY,
             ownership: Ownership::default(),
             planned: Planned::default(),
+            readiness: Readiness::default(),
             lost: LostNodes::new(defaults.share_arbitration_delay),
             self_fence: SelfFence::default(),
             volumes: Volumes::default(),

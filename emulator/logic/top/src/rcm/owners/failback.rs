@@ -1,5 +1,5 @@
 //! Failback: when a more preferred owner joins, a group returns to that node, at once or in the
-//! group's failback window.
+//! group's failback window. A guest first waits until that node has its shared volume.
 //!
 //! Facts: reference section 3 (AutoFailbackType, FailbackWindowStart and End, failback procedure).
 //! After an administrator's move, a group does not fail back until a preferred owner joins again.
@@ -10,7 +10,7 @@ use base::{GroupId, NodeId, NodeSet, Placement, PlacementRule, StateChangeCause,
 
 use super::orphans::log_choice;
 use super::owner::members;
-use super::placement;
+use super::{placement, readiness};
 use crate::rcm::groups::Groups;
 use crate::rcm::groups::group::{Group, Timer};
 use crate::rcm::model::{CORE_GROUP, Failback};
@@ -47,7 +47,7 @@ impl Supervisor {
         }
     }
 
-    /// Handles the opening of a group's failback window.
+    /// Handles the opening of a group's failback window, or the retry of a failback that waits.
     pub(crate) fn failback_due(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
         if self.groups.open {
             self.fail_back(turn, id);
@@ -62,6 +62,10 @@ impl Supervisor {
         let preferred = turn.model.groups.get(&id).map(|it| &it.preferred_owners);
         let preferred = preferred.cloned().unwrap_or_default();
         if let Some(home) = self.groups.home(turn, id).filter(|_| runs) {
+            if self.awaits_volume(turn, id, home) {
+                let retry = turn.now() + readiness::RETRY;
+                return self.groups.set_timer(turn, id, Timer::Failback, retry);
+            }
             let placement = Placement {
                 possible: self.groups.available(turn, id).without(turn.me()),
                 preferred,

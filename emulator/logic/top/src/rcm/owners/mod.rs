@@ -18,5 +18,6 @@ pub(super) mod placement;
 pub(super) mod preempt;
 pub(super) mod preferences;
 pub(super) mod queue;
+pub(super) mod readiness;
 pub(super) mod replaced;
 pub(super) mod room;

@@ -20,6 +20,7 @@ use crate::rcm::groups::group::{Group, Leaving};
 use crate::rcm::model::{CORE_GROUP, Priority, ResourceSettings};
 use crate::rcm::owners::orphans::{can_host, default_owner};
 use crate::rcm::owners::queue::unqueue;
+use crate::rcm::owners::readiness::Readiness;
 use crate::rcm::report::Then;
 use crate::rcm::resources::Resources;
 use crate::rcm::resources::policy::Window;
@@ -56,6 +57,7 @@ impl Supervisor {
     /// queued moves each skip a group that is leaving already, so the earlier rule wins. A pending
     /// failover is last: it is not needed, and does not count, if the group leaves anyway.
     pub(crate) fn review_placement(&mut self, turn: &mut Turn<'_, '_>) {
+        self.groups.readiness = Readiness::default();
         self.groups.place_orphans(turn);
         self.groups.retry_leaving();
         self.fail_back_on_join(turn);

@@ -41,7 +41,9 @@ impl Supervisor {
         let queued: Vec<_> = queued.filter(|(group, _)| here(group)).collect();
         let me = Some(turn.me());
         for (group, to) in queued.into_iter().filter(|(_, to)| *to != me) {
-            if let Some(to) = self.groups.target(turn, group, to) {
+            if let Some(to) = self.groups.target(turn, group, to)
+                && !self.awaits_volume(turn, group, to)
+            {
                 self.depart(turn, group, to, StateChangeCause::Move);
             }
         }

@@ -15,6 +15,7 @@ use crate::rcm::model::{CORE_GROUP, Model};
 use crate::rcm::owners::isolated;
 use crate::rcm::owners::isolated::{is_resource_unmonitored, is_unmonitored, unmonitored_refusal};
 use crate::rcm::owners::owner::members;
+use crate::rcm::owners::readiness::answer_volume;
 use crate::rcm::report::Then;
 use crate::rcm::requests::Admin;
 use crate::rcm::requests::ask_cluster::ask_cluster;
@@ -96,6 +97,8 @@ impl Admin {
         match message {
             Message::ClaimCoreGroup => supervisor.groups.core_group_claimed(turn, from),
             Message::StartProvider { group } => supervisor.start_provider(turn, group),
+            Message::AskVolume { disk } => answer_volume(turn, from, disk),
+            Message::HasVolume { disk } => supervisor.groups.readiness.answered(turn, from, disk),
             Message::Command { request, command } => {
                 let origin = Origin::Client {
                     node: from,

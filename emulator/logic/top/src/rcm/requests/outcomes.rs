@@ -151,6 +151,9 @@ fn move_outcome(
     if has_arrived || matches!(started, Ok(UnderWay)) {
         return started;
     }
+    if queued(turn, id).is_some() && supervisor.groups.readiness.is_waiting(id) {
+        return Ok(UnderWay);
+    }
     let node = |id| turn.middle().settings.node_name(id);
     let (name, here) = (turn.model.group_name(id), node(me));
     let target = to.map_or("its target".to_owned(), node);
