@@ -1,5 +1,6 @@
 //! Cases for the event log and the cluster log: event ids, and the format of log lines.
 
+mod consequences;
 mod phrases;
 mod resources;
 mod service;
@@ -8,8 +9,10 @@ use super::{EVENTUALLY, PROGRAM, SAMPLE, SINCE_2008, break_once, secs};
 use crate::case::{Case, Mark, Source, Stop};
 use crate::evidence::{Evidence, Exact};
 use crate::lab::Lab;
+use crate::observation::{Observation, Sign};
 use crate::trial::Trial;
 use base::{Generation, GroupState, Notice, ResourceEvent};
+use consequences::Consequence;
 
 pub(super) fn cases() -> Vec<Case> {
     let tables = [resources::EVENTS, service::EVENTS];
@@ -33,7 +36,7 @@ pub fn when_logged(id: u16) -> Option<&'static str> {
     all.find(|it| it.id.value == id).map(|it| it.what)
 }
 
-/// An event, and how a case provokes it.
+/// An event, how a case provokes it, and what follows.
 struct Logged {
     /// The event id; marked as inferred if it is documented, but not for this situation.
     id: Exact<u16>,
@@ -43,6 +46,8 @@ struct Logged {
     lab: fn() -> Lab,
     /// The steps that provoke the event.
     play: fn(&mut Trial<'_>) -> Result<(), Stop>,
+    /// The consequence that Microsoft's text of the event names, if it names one.
+    consequence: Option<Consequence>,
 }
 
 const fn logged(
@@ -59,6 +64,7 @@ const fn logged(
         clauses,
         lab,
         play,
+        consequence: None,
     }
 }
 
@@ -67,15 +73,18 @@ impl Logged {
         self.generations = generations;
         self
     }
+
+    const fn then(mut self, consequence: Consequence) -> Self {
+        self.consequence = Some(consequence);
+        self
+    }
 }
 
 const LIST: &[Source] = &[("9", Mark::Stated)];
 
-/// Injects a fault and waits for its consequences.
+/// Injects a fault.
 fn fault(trial: &mut Trial<'_>, fault: &str) -> Result<(), Stop> {
-    trial.fault(fault)?;
-    trial.run(trial.lengthened(secs(120)));
-    Ok(())
+    trial.fault(fault)
 }
 
 /// Runs an action that the cluster must accept.
@@ -90,19 +99,13 @@ fn offline(trial: &mut Trial<'_>, group: &str) -> Result<(), Stop> {
     Ok(())
 }
 
-/// Makes Online of a resource fail with `code`, and tries to bring its offline group online.
-fn refused(trial: &mut Trial<'_>, group: &str, resource: &str, code: u32) -> Result<(), Stop> {
-    trial.refuse(resource, code)?;
-    trial.act(format!("{{ do: online, group: {group} }}"))?;
-    trial.run(secs(30));
-    Ok(())
-}
-
 fn event(logged: &'static Logged) -> Case {
     let (id, what) = (logged.id.value, logged.what);
+    let then = logged.consequence.map(|it| format!("; {}", it.words));
+    let then = then.unwrap_or_default();
     Case {
         id: format!("events/{id}"),
-        title: format!("Event {id} is logged when {what}, and not before"),
+        title: format!("Event {id} is logged when {what}, and not before{then}"),
         clauses: logged.clauses,
         source: LIST,
         generations: logged.generations,
@@ -116,7 +119,16 @@ fn event(logged: &'static Logged) -> Case {
             trial.equal_to(&what, before.len(), Evidence::Inferred.of(0))?;
             let mark = trial.mark();
             (logged.play)(trial)?;
-            trial.must_show(|trial| trial.logs(mark, logged.id))
+            let writers = |seen: &Observation| seen.showing(mark, Sign::Logged(id));
+            let bound = trial.lengthened(EVENTUALLY);
+            trial.run_until(bound, |seen| !writers(seen).is_empty());
+            trial.must_show(|trial| trial.logs(mark, logged.id))?;
+            // A rehearsal has no events.
+            let writer = writers(trial.seen()).into_iter().next();
+            let writer = writer.unwrap_or_else(|| "n1".to_owned());
+            logged
+                .consequence
+                .map_or(Ok(()), |it| it.assert(trial, &writer))
         }),
     }
 }
@@ -329,6 +341,8 @@ fn an_address_of_another_subnet_is_told() -> Case {
                 trial.check("it is told", !told.is_empty())?;
                 let right = told.iter().all(|it| it.notice == expected);
                 trial.check("of the address of the other subnet", right)?;
+                let runs = trial.seen().running(address) > 0;
+                trial.check("that address is not online", !runs)?;
             }
             Ok(())
         }),

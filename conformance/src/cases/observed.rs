@@ -301,7 +301,9 @@ fn an_address_needs_a_network_for_clients() -> Case {
             trial.act("{ do: online, group: fs }")?;
             trial.run(secs(60));
             let told = trial.logged(mark, 1223);
-            trial.check("event 1223", !told.is_empty())
+            trial.check("event 1223", !told.is_empty())?;
+            let runs = trial.seen().running("fs/ip") > 0;
+            trial.check("the address is not online", !runs)
         }),
     }
 }

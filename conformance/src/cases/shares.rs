@@ -92,6 +92,9 @@ fn a_share_that_is_gone_is_reported() -> Case {
             trial.within(secs(60), "event 1055 is logged", |seen| {
                 seen.since(mark)
                     .any(|logged| logged.notice.event_id() == Some(1055))
+            })?;
+            trial.within(secs(60), "the share fails", |seen| {
+                seen.state(SHARE) != ResourceState::Online
             })
         }),
     }

@@ -1,8 +1,8 @@
 //! Events of the cluster service: membership, networks, database, quorum and witness.
 
-use super::{Logged, act, fault, logged};
+use super::{Logged, act, consequences, fault, logged};
 use crate::case::Stop;
-use crate::cases::{EVENTUALLY, SINCE_2008, SINCE_2012R2, SINCE_2016, secs};
+use crate::cases::{EVENTUALLY, SINCE_2008, SINCE_2012R2, SINCE_2016, has_stopped, secs};
 use crate::evidence::Evidence::{Documented, Inferred, Observed};
 use crate::lab::{Lab, Witness};
 use crate::trial::Trial;
@@ -32,12 +32,7 @@ fn witness_share() -> Lab {
 /// Makes the disk with n2's database replica fail all writes, then changes a property.
 fn full_disk(trial: &mut Trial<'_>) -> Result<(), Stop> {
     trial.own_disk("n2", true)?;
-    for period in [7, 8] {
-        trial.answer(format!(
-            "{{ do: set, group: app, property: FailoverPeriod, value: {period} }}"
-        ))?;
-        trial.run(secs(30));
-    }
+    trial.answer("{ do: set, group: app, property: FailoverPeriod, value: 7 }")?;
     Ok(())
 }
 
@@ -45,9 +40,7 @@ fn full_disk(trial: &mut Trial<'_>) -> Result<(), Stop> {
 fn witness_full(trial: &mut Trial<'_>) -> Result<(), Stop> {
     trial.run(secs(60));
     trial.fault("{ lun: san/witness, do: full }")?;
-    act(trial, "{ do: offline, group: app }")?;
-    trial.run(secs(60));
-    Ok(())
+    act(trial, "{ do: offline, group: app }")
 }
 
 /// Takes the witness disk offline, then changes the database.
@@ -56,9 +49,7 @@ fn witness_fails(trial: &mut Trial<'_>) -> Result<(), Stop> {
     trial.fault("{ lun: san/witness, do: offline }")?;
     // I/O to the disk is held for a minute.
     trial.run(secs(60));
-    act(trial, "{ do: offline, group: app }")?;
-    trial.run(secs(60));
-    Ok(())
+    act(trial, "{ do: offline, group: app }")
 }
 
 /// Restarts n1 while n2 is off and the witness disk is offline.
@@ -66,16 +57,12 @@ fn alone_without_witness(trial: &mut Trial<'_>) -> Result<(), Stop> {
     trial.run(secs(60));
     trial.fault("{ lun: san/witness, do: offline }")?;
     trial.fault("{ node: n1, do: power-off, for: 30s }")?;
-    trial.fault("{ node: n2, do: power-off }")?;
-    trial.run(secs(240));
-    Ok(())
+    trial.fault("{ node: n2, do: power-off }")
 }
 
-/// Powers off all nodes but n1, and waits longer than an arbitration may take.
+/// Powers off all nodes but n1.
 fn left_alone(trial: &mut Trial<'_>) -> Result<(), Stop> {
-    fault(trial, "{ node: [n2, n3], do: power-off }")?;
-    trial.run(secs(120));
-    Ok(())
+    fault(trial, "{ node: [n2, n3], do: power-off }")
 }
 
 /// Powers off all nodes but n1, and disconnects n1's only adapter once n1 is no longer a member.
@@ -95,25 +82,24 @@ pub(super) const EVENTS: &[Logged] = &[
         MEMBER,
         || Lab::at_least(3),
         |trial| fault(trial, "{ partition: { between: [n1, n2] } }"),
-    ),
+    )
+    .then(consequences::SERVICE_ENDS),
     logged(
         Documented.of(1011),
         "a node is evicted",
         MEMBER,
         three,
-        |trial| {
-            act(trial, "{ do: evict, node: n3 }")?;
-            trial.run(secs(30));
-            Ok(())
-        },
-    ),
+        |trial| act(trial, "{ do: evict, node: n3 }"),
+    )
+    .then(consequences::N3_IS_NO_MEMBER),
     logged(
         Documented.of(1073),
         "the service ends rather than differ",
         DATABASE,
         || Lab::of(3).program(""),
         full_disk,
-    ),
+    )
+    .then(consequences::SERVICE_ENDS),
     logged(
         Documented.of(1080),
         "the database cannot be written",
@@ -127,7 +113,8 @@ pub(super) const EVENTS: &[Logged] = &[
         QUORUM,
         three,
         left_alone,
-    ),
+    )
+    .then(consequences::NO_CLUSTER),
     logged(
         Inferred.of(1126),
         "an interface is not reached",
@@ -169,6 +156,7 @@ pub(super) const EVENTS: &[Logged] = &[
         Lab::redundant,
         |trial| fault(trial, "{ node: n2, do: power-off }"),
     )
+    .then(consequences::N2_IS_NO_MEMBER)
     .of(SINCE_2008),
     logged(
         Observed.of(1177),
@@ -177,6 +165,7 @@ pub(super) const EVENTS: &[Logged] = &[
         three,
         |trial| fault(trial, "{ node: [n2, n3], do: power-off }"),
     )
+    .then(consequences::SERVICE_ENDS)
     .of(SINCE_2008),
     logged(
         Documented.of(1553),
@@ -198,14 +187,16 @@ pub(super) const EVENTS: &[Logged] = &[
         WITNESS,
         witness_disk,
         witness_full,
-    ),
+    )
+    .then(consequences::WITNESS_IS_BEHIND),
     logged(
         Documented.of(1558),
         "the witness failed",
         &["SVC-3", "DM-9"],
         witness_disk,
         witness_fails,
-    ),
+    )
+    .then(consequences::WITNESS_FAILS_OVER),
     logged(
         Documented.of(1562),
         "the share witness is unhealthy",
@@ -215,7 +206,8 @@ pub(super) const EVENTS: &[Logged] = &[
             trial.run(secs(60));
             fault(trial, "{ witness: all, do: unreachable }")
         },
-    ),
+    )
+    .then(consequences::WITNESS_FAILS),
     logged(
         Documented.of(1563),
         "the share witness is not online",
@@ -225,16 +217,18 @@ pub(super) const EVENTS: &[Logged] = &[
             trial.run(secs(60));
             fault(trial, "{ witness: all, do: unreachable }")
         },
-    ),
+    )
+    .then(consequences::WITNESS_FAILS),
     logged(
         Documented.of(1564),
         "the share witness is not got",
         WITNESS,
         witness_share,
-        // The cluster does not contact a witness that it knows has failed. So cut off a node
-        // instead, which then tries to reach the witness and fails.
-        |trial| fault(trial, "{ nic: n2/lan, do: down }"),
-    ),
+        // The cluster does not contact a witness that it knows has failed. So separate the nodes
+        // instead, of which one then loses the arbitration.
+        |trial| fault(trial, "{ partition: { between: [n1, n2] } }"),
+    )
+    .then(consequences::CLUSTER_GOES_ON_WITHOUT_IT),
     logged(
         Documented.of(1569),
         "only a restricted network is left",
@@ -248,32 +242,37 @@ pub(super) const EVENTS: &[Logged] = &[
         WITNESS,
         witness_disk,
         alone_without_witness,
-    ),
+    )
+    .then(consequences::NO_CLUSTER),
     logged(
         Documented.of(1592),
         "a member was lost and is back",
         MEMBER,
         || Lab::of(3).heartbeat("{ every: 1s, missed: 5 }"),
         |trial| fault(trial, "{ partition: { between: [n1, n2] }, for: 8s }"),
-    ),
+    )
+    .then(consequences::ALL_STAY_MEMBERS),
     logged(
         Observed.of(1652),
-        "a node reaches some of the others",
+        "a joining node does not reach every member",
         MEMBER,
-        || Lab::of(5),
+        three,
         |trial| {
-            fault(trial, "{ node: [n3, n4, n5], do: power-off }")?;
-            trial.run(secs(60));
-            Ok(())
+            act(trial, "{ do: stop, node: n3 }")?;
+            trial.needs(EVENTUALLY, "n3 has stopped", |seen| has_stopped(seen, "n3"))?;
+            fault(trial, "{ partition: { between: [n2, n3] } }")?;
+            act(trial, "{ do: start, node: n3 }")
         },
-    ),
+    )
+    .then(consequences::CLUSTER_GOES_ON_WITHOUT_IT),
     logged(
         Inferred.of(1653),
         "a node reaches nobody",
         MEMBER,
         three,
         left_alone,
-    ),
+    )
+    .then(consequences::STAYS_OUTSIDE),
     logged(
         Documented.of(1093),
         "a node is not known as a member any more",
@@ -285,11 +284,10 @@ pub(super) const EVENTS: &[Logged] = &[
             trial.run(secs(30));
             act(trial, "{ do: evict, node: n3 }")?;
             trial.run(secs(10));
-            act(trial, "{ do: start, node: n3 }")?;
-            trial.run(secs(60));
-            Ok(())
+            act(trial, "{ do: start, node: n3 }")
         },
-    ),
+    )
+    .then(consequences::N3_IS_NO_MEMBER),
     logged(
         Documented.of(1561),
         "a node has not got the newest configuration",
@@ -301,10 +299,12 @@ pub(super) const EVENTS: &[Logged] = &[
             act(trial, "{ do: set, property: Description, value: newer }")?;
             trial.run(secs(10));
             act(trial, "{ do: stop, node: n2 }")?;
-            trial.run(secs(400));
+            // n1 is off until then.
+            trial.run(secs(230));
             Ok(())
         },
-    ),
+    )
+    .then(consequences::NO_CLUSTER),
     logged(
         Inferred.of(1658),
         "the cloud witness is not reached",
@@ -327,10 +327,9 @@ pub(super) const EVENTS: &[Logged] = &[
             trial.run(secs(30));
             act(trial, "{ do: stop, node: [n2, n3] }")?;
             trial.run(secs(60));
-            act(trial, "{ do: start, node: n1 }")?;
-            trial.run(secs(60));
-            Ok(())
+            act(trial, "{ do: start, node: n1 }")
         },
     )
+    .then(consequences::NO_CLUSTER)
     .of(SINCE_2012R2),
 ];
