@@ -8,6 +8,7 @@ mod cluster_log;
 mod entry_points;
 mod events;
 mod eviction;
+mod failback;
 mod failover_reports;
 mod free_memory;
 mod held_io;
