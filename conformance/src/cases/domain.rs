@@ -278,12 +278,10 @@ fn an_online_address_logs_no_1078() -> Case {
         generations: WITH_NETBIOS,
         run: Box::new(|trial| {
             trial.form(&in_domain(""))?;
-            is_online(trial)?;
             let mark = come_online_during(trial, "{ directory: netbios, do: down }")?;
             trial.run(secs(120));
-            let is_logged = !trial.logged(mark, 1078).is_empty();
-            let is_online = trial.seen().state("fs/ip") == ResourceState::Online;
-            trial.check("no online address has the event", !(is_logged && is_online))
+            let agrees = trial.logged(mark, 1078).is_empty() || trial.seen().running("fs/ip") == 0;
+            trial.check("no online address has the event", agrees)
         }),
     }
 }

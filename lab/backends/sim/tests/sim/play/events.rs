@@ -66,10 +66,14 @@ cluster:
   name: C1
   release: '{release}'
   roles:
-    vol: {{ PreferredOwners: [n1], resources: {{ csv: {{ type: Cluster Shared Volume, lun: san/v }} }} }}
+    vol:
+      PreferredOwners: [n1]
+      resources: {{ csv: {{ type: Cluster Shared Volume, lun: san/v }} }}
     fs: {{ PreferredOwners: [n1], resources: {{ disk: {{ type: Physical Disk, lun: san/d }} }} }}
     vm:
-      {{ PreferredOwners: [n2], {guest} resources: {{ vm: {{ type: Virtual Machine, volume: vol/csv }} }} }}
+      PreferredOwners: [n2]
+      {guest}
+      resources: {{ vm: {{ type: Virtual Machine, volume: vol/csv }} }}
 scenario:{steps}
 "
     )

@@ -2,7 +2,7 @@
 
 use super::events::{hosts, logged};
 
-const FAILBACK: &str = "AutoFailbackType: 1,";
+const FAILBACK: &str = "AutoFailbackType: 1";
 const AWAY: &str = "\n  - fault: { node: n2, do: power-off }
     expect: { role: vm, is: online, node: changed, within: 10m }";
 /// The last check has no time, so it is about the settled cluster.
