@@ -7,7 +7,7 @@ name: dns-events
 about:
   title: Events about DNS servers that reject updates
   level: advanced
-  objectives: [event 1150, event 1196, events 1256 to 1262, event 1636]
+  objectives: [event 1150, event 1196, events 1256 to 1262, events 1206 and 1636]
 
 networks:
   lan: { subnet: 10.85.1.0/24 }
@@ -63,3 +63,12 @@ scenario:
       - fault: { node: all, do: clock-jump, offset: 744h }
       - fault: { directory: ad, do: skew, offset: 744h }
       - expect: { event: 1636, within: 16m }
+
+  - name: after another month the domain controller is down, and the password stays
+    backends: [sim]
+    steps:
+      - fault: { directory: dns, do: refuse-updates }
+      - { do: move, role: web }
+      - fault: { directory: ad, do: down }
+      - fault: { node: all, do: clock-jump, offset: 1488h }
+      - expect: [{ event: 1206, within: 16m }, { role: web, is: online }]
