@@ -173,14 +173,16 @@ pub(super) const EVENTS: &[Logged] = &[
         NETWORK,
         three,
         unplugged_outside,
-    ),
+    )
+    .then(consequences::STAYS_OUTSIDE),
     logged(
         Documented.of(1554),
         "a member loses all networks",
         NETWORK,
         three,
         |trial| fault(trial, "{ nic: n1/lan, do: down }"),
-    ),
+    )
+    .then(consequences::SERVICE_ENDS),
     logged(
         Documented.of(1557),
         "the witness is not updated",
