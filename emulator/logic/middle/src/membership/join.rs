@@ -150,7 +150,12 @@ impl Membership {
                 // A cluster that formed from the database copy on the witness descends from the
                 // same forced start as the cluster that wrote the copy, but their epochs cannot be
                 // compared. So the side that still runs on forced quorum yields.
-                let yields = cx.facts.settings.fix_quorum
+                // Sides that a forced start has left with different witnesses can each form a
+                // cluster with the same epochs. The one with the lowest node stays.
+                let is_tie =
+                    authority > 0 && formed.is_some() && (own, self.opened) == (theirs, view.epoch);
+                let loses_tie = is_tie && members.first() < cx.facts.members().first();
+                let yields = (cx.facts.settings.fix_quorum || loses_tie)
                     && members.intersection(cx.facts.members()).is_empty();
                 let left_out = (is_newer || yields) && !members.contains(cx.facts.me);
                 match authority.cmp(&cx.facts.tag.authority()) {
