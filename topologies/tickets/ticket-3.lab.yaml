@@ -4,7 +4,8 @@ about: Sessions break every night
 include: [file-server.yaml]
 scenario:
   - { do: set, property: SameSubnetThreshold, value: 5 }
-  - { fault: { node: n1, do: freeze, for: 12s }, run: 2m }
+  # Noticing the silence and winning the witness disk take up to 12.6 s.
+  - { fault: { node: n1, do: freeze, for: 13s }, run: 2m }
 ticket:
   vary: [n1, n2]
   complaint: >-
