@@ -28,6 +28,7 @@ mod mesh;
 mod messages;
 mod quarantine;
 mod regroup;
+mod report;
 mod sponsors;
 #[cfg(test)]
 mod tests;
