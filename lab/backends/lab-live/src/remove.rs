@@ -158,6 +158,8 @@ fn collect_below(root: &Path, collected: &mut Collected) {
     for folder in folders {
         // Skip labs that are running, or that belong to another root.
         let has_folder = folder.path().exists();
+        let members = || family::members(family::LAB, folder.uid().as_str());
+        let examined = if has_folder { Vec::new() } else { members() };
         if is_still_kept(&folder) || (!has_folder && stays_elsewhere(&folder)) {
             continue;
         }
@@ -169,10 +171,11 @@ fn collect_below(root: &Path, collected: &mut Collected) {
             }
             continue;
         }
-        let processes = family::members(family::LAB, folder.uid().as_str()).len();
+        let members = members();
+        let processes = members.len();
         let has_containers = found.labs.contains(folder.uid());
-        if !has_folder && !has_containers && processes == 0 {
-            // The lab has finished taking itself down meanwhile.
+        if !has_folder && !has_containers && !members.iter().any(|it| examined.contains(it)) {
+            // The lab has ended meanwhile. New processes are those of its next start elsewhere.
             continue;
         }
         let containers = has_containers.then(|| docker::remove(&folder));
