@@ -17,7 +17,7 @@ use crate::syntax::{
     Text, WitnessSpec,
 };
 
-/// Checks a node selector, then calls [`selected`].
+/// Checks a node selector, then calls [`Action::selected`].
 pub(super) fn on_nodes(
     nodes: &SelectorSpec,
     cx: &Selecting<'_>,
