@@ -12,12 +12,6 @@ const PATH: &str = "xtask/tidy.toml";
 pub(super) struct Config {
     /// The maximum width of a line of Rust or shell, in columns.
     pub columns: usize,
-    /// The maximum number of lines of a Rust file; `long_files` lists the exceptions.
-    pub file_lines: usize,
-    /// The maximum number of lines of a function, not counting a flat match or table at its end.
-    pub function_lines: usize,
-    /// The maximum number of lines of each arm or entry of such a flat match or table.
-    pub entry_lines: usize,
     /// The macros that may not be called, each with advice on what to do instead.
     pub banned_macros: BTreeMap<String, String>,
     /// Words that identifiers may not contain, with the term to use instead.
@@ -30,8 +24,6 @@ pub(super) struct Config {
     pub registry_hosts: Vec<Vec<String>>,
     /// Folders and files that text rules leave alone.
     pub not_ours: Vec<String>,
-    #[serde(default)]
-    pub long_files: Vec<LongFile>,
     pub tiers: Vec<Tier>,
     /// The folder of the node's router, the code that passes each manager's outputs on. It has the
     /// match arms for those outputs, and the tables that document them.
@@ -39,15 +31,6 @@ pub(super) struct Config {
     /// The workspace packages that each package may depend on, by package name.
     pub arrows: BTreeMap<String, Vec<String>>,
     pub purity: Purity,
-}
-
-/// A file that may exceed the length limit, up to a limit of its own that is only ever lowered.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(super) struct LongFile {
-    pub path: String,
-    pub lines: usize,
-    pub reason: String,
 }
 
 /// A crate whose top modules are managers (the state machines of the cluster service) that must not

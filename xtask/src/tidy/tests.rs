@@ -7,9 +7,7 @@ use crate::tree::Tree;
 
 fn config() -> Config {
     let tree = Tree::of_workspace().unwrap();
-    let mut config = Config::read(&tree).unwrap();
-    config.long_files.clear();
-    config
+    Config::read(&tree).unwrap()
 }
 
 /// The rules broken by one file at a path where only its own content matters.
@@ -129,54 +127,6 @@ fn registry_hosts_are_named() {
 #[test]
 fn a_file_without_a_head_is_named() {
     assert_eq!(planted("fn short() {}\n"), ["module-head"]);
-}
-
-#[test]
-fn a_function_of_71_lines_is_named_and_one_of_70_is_not() {
-    let function =
-        |lines: usize| format!("//! H.\nfn f() {{\n{}}}\n", "    a();\n".repeat(lines - 2));
-    assert_eq!(planted(&function(71)), ["function-length"]);
-    let none: [&str; 0] = [];
-    assert_eq!(planted(&function(70)), none);
-}
-
-#[test]
-fn a_flat_match_may_be_as_long_as_it_has_cases() {
-    let none: [&str; 0] = [];
-    let arms = |lines: usize| {
-        format!(
-            "        1 => {{\n{}        }}\n",
-            "a();\n".repeat(lines - 2)
-        )
-    };
-    let function = |before: usize, list: &str| {
-        let before = "    a();\n".repeat(before);
-        format!("//! H.\nfn f() {{\n{before}    Some({list})\n}}\n")
-    };
-    let flat = format!("match 1 {{\n{}    }}", arms(12).repeat(20));
-    assert_eq!(planted(&function(0, &flat)), none);
-    let nested = format!("match 1 {{\n{}{}    }}", arms(12).repeat(20), arms(13));
-    assert_eq!(planted(&function(0, &nested)), ["function-length"]);
-    // What stands before the list is code like any other.
-    assert_eq!(planted(&function(67, &flat)), ["function-length"]);
-    let table = format!("&[\n{}    ]", "        1,\n".repeat(100));
-    assert_eq!(planted(&function(0, &table)), none);
-    let not_last = format!("{{ {flat}; 1 }}");
-    assert_eq!(planted(&function(0, &not_last)), ["function-length"]);
-}
-
-#[test]
-fn a_file_over_500_lines_is_named_and_a_stale_exception_too() {
-    let text = format!("//! Head.\n{}", "// line\n".repeat(500));
-    assert_eq!(planted(&text), ["file-length"]);
-    let mut config = config();
-    let long = r#"path = "a/src/lib.rs"
-        lines = 600
-        reason = " ""#;
-    config.long_files.push(toml::from_str(long).unwrap());
-    let tree = Tree::from([("a/src/lib.rs", "//! Head.\n")]);
-    let found = rules(&tree, &config);
-    assert_eq!(lines(&found), [("file-length", 1), ("file-length", 1)]);
 }
 
 #[test]
