@@ -25,13 +25,13 @@ def verdicts(cases, *how):
 
 
 def compare(case, verdict):
-    how = ["--subject", "local", "--speed", "10", "--patience", "100"]
+    how = ["--subject", "local", "--speed", "10", "--timeout", "100"]
     local = dict(verdicts(case, *how)).get(case)
     print(f"{case}: windows {verdict}, local {local}", flush=True)
     return verdict, local
 
 
 with ThreadPoolExecutor(2) as pool:
-    theirs = verdicts(wanted, "--subject", cluster, "--patience", str(900 // int(speed)))
+    theirs = verdicts(wanted, "--subject", cluster, "--timeout", str(900 // int(speed)))
     pairs = [it.result() for it in [pool.submit(compare, *one) for one in theirs]]
 sys.exit(("ok", "ok") not in pairs or any(real != local for real, local in pairs))

@@ -102,7 +102,7 @@ pub(crate) struct Suite {
     pub(crate) cluster: Option<String>,
     /// How many seconds of real time a case may take; default: 60 on `local` and `docker`, 900 on a
     /// real cluster. For a resource DLL, its PendingTimeout and DeadlockTimeout
-    #[arg(long = "timeout", alias = "patience", value_name = "TIME")]
+    #[arg(long, value_name = "TIME")]
     #[arg(value_parser = crate::arguments::units::seconds::<u64>)]
     pub(crate) timeout: Option<u64>,
     /// On `local` and `docker`, divides all cluster intervals and timeouts by N. CPU and I/O time
@@ -137,7 +137,7 @@ impl Suite {
                 .for_each(|it| flag("--subject", it.clone())),
         }
         let is_real = self.has_real_cluster();
-        flag("--patience", self.timeout(is_real).as_secs().to_string());
+        flag("--timeout", self.timeout(is_real).as_secs().to_string());
         flag("--speed", self.speed.to_string());
         if let Some(jobs) = self.jobs {
             flag("--jobs", jobs.to_string());

@@ -47,8 +47,12 @@ impl Results {
     /// Creates empty results for the command that the shards ran.
     fn of(work: &Work) -> anyhow::Result<Self> {
         // The files are untrusted, so their command is parsed as strictly as a typed one.
-        let name = "looksalive".to_owned();
-        let argv = [name].into_iter().chain(work.command.iter().cloned());
+        // Shards up to 0.3.0 store `--timeout` as `--patience`.
+        let arguments = work.command.iter().map(|argument| match argument.as_str() {
+            "--patience" => "--timeout",
+            other => other,
+        });
+        let argv = ["looksalive"].into_iter().chain(arguments);
         let command = Arguments::try_parse_from(argv).map(|it| it.command);
         match command.context("this release does not know the command that wrote it")? {
             Command::Swarm(swarm) => Ok(Self::Seeds(Box::new(swarm.attack), None)),

@@ -24,8 +24,8 @@ impl Look {
     /// `breaks`.
     pub(super) fn is_stop(&self, breaks: &[String]) -> bool {
         let is_printed = |text: &String| {
-            let mut wordings = self.lines.iter().flat_map(|line| words::wordings(line));
-            wordings.any(|line| line.to_lowercase().contains(text))
+            let mut lines = self.lines.iter();
+            lines.any(|line| line.to_lowercase().contains(text))
         };
         !self.broken.is_empty() || breaks.iter().any(is_printed)
     }

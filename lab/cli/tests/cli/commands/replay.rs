@@ -81,10 +81,9 @@ fn a_seed_of_the_swarm_takes_a_fault_by_hand() {
 }
 
 #[test]
-fn a_breakpoint_may_have_the_words_of_earlier_versions() {
+fn a_breakpoint_is_a_part_of_a_line() {
     let labs = [
-        (GOOD, "starts, life 1"),
-        ("name-events", "take group fs3 offline"),
+        (GOOD, "starts, incarnation 1"),
         ("name-events", "take role fs3 offline"),
     ];
     for (lab, words) in labs {

@@ -17,25 +17,6 @@ pub use property::{PropertyText, properties};
 pub use status::status_messages;
 pub use top::eventlog::notice_text;
 
-/// Changes of wording since earlier versions, as (marker, current, earlier): a line that contains
-/// the marker had `earlier` in place of `current`.
-const REWORDED: [(&str, &str, &str); 6] = [
-    ("cluster service starts", "incarnation", "life"),
-    ("Alive of ", " fails", " says no"),
-    (" asks: ", " role ", " group "),
-    ("fault ", " freeze", " pause"),
-    ("fault ", " is frozen", " is paused"),
-    ("fault ", " is cut from", " carries nothing from"),
-];
-
-/// Returns a line of the timeline and its wordings in earlier versions, which lab files and scripts
-/// may search for.
-pub fn wordings(line: &str) -> impl Iterator<Item = String> {
-    let changes = REWORDED.iter().filter(|(mark, ..)| line.contains(mark));
-    let earlier = changes.map(|(_, now, before)| line.replace(now, before));
-    earlier.chain([line.to_owned()])
-}
-
 /// Returns the level (severity) of the cluster service's event with this ID; `None` if the event
 /// belongs to a clustered product, such as SQL Server.
 #[must_use]

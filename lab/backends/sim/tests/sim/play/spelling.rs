@@ -311,15 +311,15 @@ fn ranges_keep_their_zeros() {
 }
 
 #[test]
-fn a_log_line_is_found_by_its_earlier_words() {
+fn a_log_line_is_found_by_its_words() {
     let steps = "scenario:
   - expect: { role: web, is: online, within: 2m }
   - fault: { resource: web/prog, do: fail }
   - expect: { log: IsAlive of web/prog WORDS, within: 2m }";
     let of = |words| verdict(&(text(&[]) + &steps.replace("WORDS", words)));
     assert_eq!(
-        ["says no", "fails", "says yes"].map(of),
-        [Verdict::Passed, Verdict::Passed, Verdict::Failed]
+        ["fails", "says yes"].map(of),
+        [Verdict::Passed, Verdict::Failed]
     );
 }
 

@@ -134,8 +134,7 @@ impl Inspector<'_> {
         let mut notices = self.session.world().log.notices(since);
         let logged = notices.any(|(_, by, notice)| {
             asked.contains(by)
-                && words::wordings(&words::notice_text(notice, names))
-                    .any(|it| contains(&it, wanted))
+                && contains(&words::notice_text(notice, names), wanted)
         });
         if logged {
             return Ok(());
