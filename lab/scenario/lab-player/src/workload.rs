@@ -245,6 +245,8 @@ impl Record {
         if self.runs_commands() {
             self.is_finishing = true;
             self.work(backend);
+        } else if let Worker::Calling(caller) = &mut self.worker {
+            caller.finish(backend.now());
         }
     }
 
@@ -270,7 +272,12 @@ impl Record {
 
     /// Returns whether the run may end, after [`Self::finish`].
     pub(crate) fn is_done(&self) -> bool {
-        self.command_client().is_none_or(CommandClient::is_done)
+        match &self.worker {
+            Worker::Commands(client) => client.is_done(),
+            // Otherwise one slow reply at the very end would make the run inconclusive.
+            Worker::Calling(caller) => !(self.is_unverified() && caller.awaits_reply(self.last)),
+            _ => true,
+        }
     }
 
     /// Compares the writes of a `command` or `sql-writes` workload with its final read, and checks

@@ -61,6 +61,8 @@ pub(super) struct Caller {
     pending: Vec<Pending>,
     /// When a call was last answered.
     answered_at: Timestamp,
+    /// Until when the end of the run waits for a late reply.
+    gives_up_at: Timestamp,
     history: History,
     wrong: Findings,
 }
@@ -79,6 +81,7 @@ impl Caller {
             },
             pending: Vec::new(),
             answered_at: Timestamp::ZERO,
+            gives_up_at: Timestamp::NEVER,
             history: History::default(),
             wrong: Findings::new(Verify::Linearizable, workload),
         }
@@ -119,14 +122,7 @@ impl Caller {
         if looks.iter().any(|(_, is_answered)| *is_answered) {
             self.answered_at = now;
         }
-        // A call that is still unanswered when the next calls are due counts as an outage, unless a
-        // later call has been answered.
-        let open = self
-            .pending
-            .iter()
-            .find(|call| call.began >= self.answered_at);
-        let late = open.filter(|call| now > call.began + self.every);
-        looks.extend(late.map(|call| (call.began, false)));
+        looks.extend(self.late_call(now).map(|call| (call.began, false)));
         if now >= self.next {
             self.next = now + self.every;
             match self.node(backend) {
@@ -135,6 +131,25 @@ impl Caller {
             }
         }
         looks
+    }
+
+    /// Ends the scenario. A late reply still gets as much time as any call.
+    pub(super) fn finish(&mut self, now: Timestamp) {
+        self.gives_up_at = now + TIMEOUT;
+    }
+
+    /// Returns whether the reply to a late call may still end the tool's outage.
+    pub(super) fn awaits_reply(&self, now: Timestamp) -> bool {
+        now < self.gives_up_at && self.late_call(now).is_some()
+    }
+
+    /// Returns the call that counts as an outage: it is still unanswered when the next call is due,
+    /// and nothing has been answered since it began.
+    fn late_call(&self, now: Timestamp) -> Option<&Pending> {
+        self.pending
+            .iter()
+            .find(|call| call.began >= self.answered_at)
+            .filter(|call| now > call.began + self.every)
     }
 
     /// Returns the node that the tool calls: the node that it runs on or, on a machine outside the

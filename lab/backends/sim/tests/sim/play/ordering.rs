@@ -86,6 +86,26 @@ fn management_calls_at_several_nodes_are_linearizable_together() {
 }
 
 #[test]
+fn a_reply_that_is_late_at_the_end_is_awaited() {
+    for every in [1700, 2300, 3100, 3700] {
+        // The run goes on until the second client has had its turn.
+        let clients = format!(
+            "workload:
+  - {{ name: a, from: n2, kind: management-calls, every: 100ms, mix: {{ read: 0, write: 1 }},
+      verify: linearizable }}
+  - {{ name: b, from: n1, kind: management-calls, every: {every}ms }}
+"
+        );
+        let lab = THREE.replace("OWNER", "n1") + &clients;
+        let steps = "run: 20s, expect: { cluster: quorate },
+            fault: { network: lan, impair: { delay: 300ms } }";
+        ends(Verdict::Passed, &lab, steps);
+        let steps = format!("{steps}, fault: {{ node: n2, do: freeze }}");
+        ends(Verdict::Inconclusive, &lab, &steps);
+    }
+}
+
+#[test]
 fn the_traffic_of_a_regroup_stays_bounded_with_the_most_networks() {
     let names = Vec::from_iter((1..=32).map(|number| format!("net{number}")));
     let network = |number| format!("net{number}: {{ subnet: 10.0.{number}.0/24 }}");
