@@ -82,7 +82,7 @@ fn relink(path: &str, text: &str, address: Option<&str>) -> String {
     let all = links(text);
     let relink_line = |(number, line): (usize, &str)| {
         let (mut done, mut rest) = (String::new(), line);
-        for (_, target) in all.iter().filter(|it| it.0 == number) {
+        for (_, target) in all.iter().filter(|(line, _)| *line == number) {
             let Some((before, after)) = rest.split_once(&format!("]({target}")) else {
                 continue;
             };
@@ -95,7 +95,7 @@ fn relink(path: &str, text: &str, address: Option<&str>) -> String {
                 Some(target) => done += &format!("]({target}"),
                 None => {
                     done.rfind('[').map(|at| done.remove(at));
-                    rest = after.split_once(')').map_or(after, |it| it.1);
+                    rest = after.split_once(')').map_or(after, |(_, rest)| rest);
                 }
             }
         }

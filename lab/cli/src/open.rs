@@ -91,7 +91,10 @@ impl Open {
             if self.ask && !lesson::asks(&lab) {
                 return Ok(Exit::Usage);
             }
-            first = Some((lab.name.clone(), lab.ticket.is_some()));
+            first = Some(FirstLab {
+                name: lab.name.clone(),
+                is_ticket: lab.ticket.is_some(),
+            });
             labs.retain(|it| it.name != lab.name);
             labs.insert(0, Card::of(&lab));
         }
@@ -136,6 +139,12 @@ fn browse(address: &str) {
     }
 }
 
+/// The lab that the page opens with.
+struct FirstLab {
+    name: String,
+    is_ticket: bool,
+}
+
 /// The pages of simulated labs.
 struct Site {
     page: String,
@@ -145,13 +154,12 @@ struct Site {
 }
 
 impl Site {
-    /// `first` is the lab that opens, with whether it is a ticket; without it the start screen
-    /// does.
-    fn new(labs: Vec<Card>, first: Option<(String, bool)>, teach: bool) -> anyhow::Result<Self> {
+    /// Without `first`, the start screen opens.
+    fn new(labs: Vec<Card>, first: Option<FirstLab>, teach: bool) -> anyhow::Result<Self> {
         let list = serde_json::to_string(&labs)?;
         let contents = Contents {
-            ticket: first.as_ref().is_some_and(|it| it.1),
-            open: first.map(|it| it.0),
+            ticket: first.as_ref().is_some_and(|it| it.is_ticket),
+            open: first.map(|it| it.name),
             labs,
             teach,
             api: true,

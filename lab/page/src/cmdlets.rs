@@ -28,11 +28,13 @@ pub(crate) fn step(lab: &Lab, line: &str) -> Option<Result<String, String>> {
 fn translate(lab: &Lab, line: &str) -> Result<String, String> {
     let words = shlex::split(line).ok_or_else(|| format!("`{line}`: a quote is never closed"))?;
     let (name, words) = words.split_first().ok_or("the line is empty")?;
-    let known = CMDLETS.iter().find(|it| it.0.eq_ignore_ascii_case(name));
+    let known = CMDLETS
+        .iter()
+        .find(|(cmdlet, ..)| cmdlet.eq_ignore_ascii_case(name));
     let (cmdlet, action, object) = known.ok_or_else(|| {
         format!(
             "a task does not take `{name}`; it takes {}",
-            CMDLETS.map(|it| it.0).join(", ")
+            CMDLETS.map(|(cmdlet, ..)| cmdlet).join(", ")
         )
     })?;
     let mut call = Call {
@@ -101,7 +103,7 @@ impl<'a> Call<'a> {
     }
 
     fn has(&self, key: &str) -> bool {
-        self.keys.iter().any(|it| it.0 == key)
+        self.keys.iter().any(|(given, _)| *given == key)
     }
 
     fn step(&self) -> String {

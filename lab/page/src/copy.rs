@@ -96,7 +96,7 @@ fn steps(report: &RunReport) -> Vec<SimpleStep> {
         let ended = ended.and_then(|it| Some((it.at, ending(it, row)?)));
         steps.extend(wait(now, row.at));
         let own = row.done.iter().cloned();
-        steps.extend(own.map(|step| repeated(step, row, ended.map(|it| it.1))));
+        steps.extend(own.map(|step| repeated(step, row, ended.map(|(_, ending)| ending))));
         let waited_until = match ended {
             Some((at, _)) => at,
             None if row.verdict.is_problem() => row.at,

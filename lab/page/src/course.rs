@@ -53,7 +53,7 @@ pub struct Question {
 pub fn released_question(lesson: &str, number: usize) -> Option<(u32, Vec<&'static str>)> {
     let rows = RELEASED.lines().filter_map(|it| it.split_once('\t'));
     let (_, row) = rows
-        .filter(|it| it.0 == lesson)
+        .filter(|(name, _)| *name == lesson)
         .nth(number.checked_sub(1)?)?;
     let (line, texts) = row.split_once('\t')?;
     Some((line.parse().ok()?, texts.split('\t').collect()))

@@ -40,7 +40,7 @@ pub(crate) fn all(
     let lines = summary::of(world.log.entries(), story.collect(), &world.plan, report);
     let end = frames.last().map(|it| it.at).filter(|_| is_cut_short);
     let placed = |line: Line| {
-        let heard = events.partition_point(|it| it.2.entry < line.heard);
+        let heard = events.partition_point(|(.., event)| event.entry < line.heard);
         let (frame, event, _) = events.get(heard.checked_sub(1)?)?;
         // Frames without events may lie between the line's last event and the line's time, so also
         // search by time.

@@ -90,7 +90,11 @@ impl Heartbeats {
 
     /// Returns one silence for each set of nodes that miss the same peers since the same time.
     fn silences(&self, world: &dyn Backend) -> Vec<Silence> {
-        let first = self.since.keys().next().and_then(|it| world.snapshot(it.0));
+        let first = self
+            .since
+            .keys()
+            .next()
+            .and_then(|(receiver, _)| world.snapshot(*receiver));
         let Some(settings) = first.map(|it| Settings::read(&it.hive)) else {
             return Vec::new();
         };

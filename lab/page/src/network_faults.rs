@@ -130,8 +130,8 @@ fn network_fault(networks: &Networks, network: NetworkId) -> NetworkFault {
 /// Returns the machines at the two ends of each link of a network that is cut in any direction.
 fn cut_links(networks: &Networks, network: NetworkId, all: &[Station]) -> Vec<[Vec<Station>; 2]> {
     let machines = |end: Stations| all.iter().copied().filter(|it| end.contains(*it)).collect();
-    let cuts = networks.rules().iter().filter_map(|it| it.1.cut());
-    let links = cuts.filter(|it| it.2 == network).map(|(from, to, _)| {
+    let cuts = networks.rules().iter().filter_map(|(_, rule)| rule.cut());
+    let links = cuts.filter(|(.., on)| *on == network).map(|(from, to, _)| {
         let mut ends: [Vec<Station>; 2] = [machines(from), machines(to)];
         ends.sort_unstable();
         ends
@@ -180,5 +180,5 @@ fn cuts_among(
             .collect();
         (place, parts)
     });
-    parts.filter(|it| !it.1.is_empty()).collect()
+    parts.filter(|(_, parts)| !parts.is_empty()).collect()
 }

@@ -405,7 +405,7 @@ impl Recorder {
         new.iter().for_each(|it| self.scenery.apply_entry(it));
         (first..)
             .zip(new)
-            .filter(|it| !it.1.is_routine() && is_shown(it.1))
+            .filter(|(_, entry)| !entry.is_routine() && is_shown(entry))
             .map(timeline_line)
             .collect()
     }

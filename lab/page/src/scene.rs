@@ -301,7 +301,11 @@ impl Scenery {
             self.settings = Some((Arc::clone(&member.hive), settings));
         }
         let before = self.cluster.as_ref().filter(|_| !touched.are_all);
-        let cluster = Configuration::of(world, self.settings.as_ref().map(|it| &it.1), before);
+        let cluster = Configuration::of(
+            world,
+            self.settings.as_ref().map(|(_, settings)| settings),
+            before,
+        );
         let cluster = Some(cluster).filter(|it| self.cluster.as_ref() != Some(it));
         if cluster.is_some() {
             self.cluster.clone_from(&cluster);
@@ -429,7 +433,7 @@ fn group_scene(
         .map(|it| it.owners)
         .filter(|it| it.len() > 1);
     let owners = || owners.into_iter().flat_map(NodeSet::iter);
-    let ids = || plan.model.of_group(group).map(|it| it.0);
+    let ids = || plan.model.of_group(group).map(|(id, _)| id);
     let own = || ids().filter_map(|it| seen.resources.get(&it));
     let has_failed =
         |node: &NodeId| own().any(|it| it.on.get(node) == Some(&ResourceState::Failed));
@@ -442,7 +446,7 @@ fn group_scene(
     let is_machine = plan
         .model
         .of_group(group)
-        .any(|it| it.1.kind().is_machine());
+        .any(|(_, resource)| resource.kind().is_machine());
     let isolated_host = lost_owner.filter(|it| is_machine && is_isolated(it));
     let owner = seen.owner(group).or(isolated_host);
     GroupScene {

@@ -93,8 +93,9 @@ pub const TICKETS: [(&str, &str); 15] = files!["tickets/":
 /// Returns the labs among these files, easy ones first.
 #[must_use]
 pub fn labs(files: &[(&str, &str)]) -> Vec<Lab> {
-    let whole = files.iter().filter(|it| it.0.ends_with(".lab.yaml"));
-    let mut labs = Vec::from_iter(whole.filter_map(|it| lab_file::check_among(it.0, files).lab));
+    let whole = files.iter().filter(|(name, _)| name.ends_with(".lab.yaml"));
+    let mut labs =
+        Vec::from_iter(whole.filter_map(|(name, _)| lab_file::check_among(name, files).lab));
     labs.sort_by_key(|lab| lab.about.level.unwrap_or(Level::Intermediate));
     labs
 }

@@ -67,13 +67,14 @@ impl Inputs {
     fn changed_in_tables(&mut self, world: &dyn Backend) -> BTreeSet<GroupId> {
         let table = authority(world).map(|it| it.groups.clone());
         let before = std::mem::replace(&mut self.table, table.unwrap_or_default());
-        let mut changed: BTreeSet<GroupId> = before.diff(&self.table).map(|it| *it.0).collect();
+        let mut changed: BTreeSet<GroupId> =
+            before.diff(&self.table).map(|(group, ..)| *group).collect();
         self.reported
             .resize_with(world.snapshots.len(), SharedMap::default);
         for (before, snapshot) in self.reported.iter_mut().zip(&world.snapshots) {
             let Some(snapshot) = snapshot else { continue };
             let resources = before.diff(&snapshot.running);
-            let resources = resources.filter_map(|it| world.plan.model.resources.get(it.0));
+            let resources = resources.filter_map(|(id, ..)| world.plan.model.resources.get(id));
             changed.extend(resources.map(|it| it.group));
             before.clone_from(&snapshot.running);
         }

@@ -384,7 +384,9 @@ fn group(world: &dyn Backend, id: GroupId) -> Option<Group> {
             _ => None,
         },
     });
-    let memory = model.of_group(id).filter_map(|it| plan.memory.get(&it.0));
+    let memory = model
+        .of_group(id)
+        .filter_map(|(resource, _)| plan.memory.get(&resource));
     Some(Group {
         id: id.0,
         name: settings.name.clone(),

@@ -114,7 +114,11 @@ fn descendants() -> BTreeSet<Pid> {
     let (mut found, mut open) = (BTreeSet::new(), vec![Pid::this()]);
     while let Some(next) = open.pop() {
         let children = all.iter().filter(|(_, parent)| *parent == next);
-        open.extend(children.map(|it| it.0).filter(|it| found.insert(*it)));
+        open.extend(
+            children
+                .map(|(child, _)| *child)
+                .filter(|it| found.insert(*it)),
+        );
     }
     found
 }

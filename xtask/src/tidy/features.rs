@@ -25,7 +25,7 @@ fn differences(own: &str, whole: &str) -> Vec<Problem> {
     }
     let (own, whole) = (libraries(own), libraries(whole));
     let problem = |(package, _): &(&str, &str)| {
-        let (_, features) = whole.iter().find(|it| it.0 == *package)?;
+        let (_, features) = whole.iter().find(|(name, _)| *name == *package)?;
         let text = format!("[dev-dependencies] must give {package} the features {features}");
         Some(Problem::new(MANIFEST, 1, "features", text))
     };

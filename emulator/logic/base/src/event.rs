@@ -55,8 +55,8 @@ pub fn event_label(id: u16) -> Option<String> {
     let products = ProductEvent::ALL.iter().map(|it| (it.id(), it.label()));
     let mut all = resources.chain(services).chain(products);
     let label = all
-        .find(|it| it.0 == id && id != 0)
-        .map(|it| it.1.to_owned());
+        .find(|(known, _)| *known == id && id != 0)
+        .map(|(_, label)| label.to_owned());
     label.or_else(|| crate::name_event::name_event_label(id))
 }
 

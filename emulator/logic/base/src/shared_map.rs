@@ -118,7 +118,7 @@ impl<K: Ord, V> SharedMap<K, V> {
     {
         let chunk = self.bounds.partition_point(|bound| bound.borrow() <= key);
         let entries = self.chunks.get(chunk).ok_or((0, 0))?;
-        let found = entries.binary_search_by(|it| it.0.borrow().cmp(key));
+        let found = entries.binary_search_by(|(stored, _)| stored.borrow().cmp(key));
         found.map(|at| (chunk, at)).map_err(|at| (chunk, at))
     }
 }
@@ -209,7 +209,11 @@ fn next_difference<'a, K: Ord, V: PartialEq>(
     let before = order.is_le().then(|| old.next()).flatten();
     let after = order.is_ge().then(|| new.next()).flatten();
     let (key, _) = before.or(after)?;
-    Some((key, before.map(|it| it.1), after.map(|it| it.1)))
+    Some((
+        key,
+        before.map(|(_, value)| value),
+        after.map(|(_, value)| value),
+    ))
 }
 
 /// An iterator over the entries of a [`SharedMap`] in ascending key order.

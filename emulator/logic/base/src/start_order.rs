@@ -14,8 +14,8 @@ pub fn startable<T: Ord + Copy>(all: impl Iterator<Item = (T, BTreeSet<T>)>) -> 
     }
     let mut ready: Vec<T> = waiting
         .iter()
-        .filter(|it| it.1.is_empty())
-        .map(|it| *it.0)
+        .filter(|(_, providers)| providers.is_empty())
+        .map(|(item, _)| *item)
         .collect();
     let mut started = BTreeSet::new();
     while let Some(id) = ready.pop() {

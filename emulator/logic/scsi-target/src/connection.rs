@@ -251,7 +251,7 @@ impl Connection {
         let Phase::Full(full) = &self.phase else {
             return Vec::new();
         };
-        let mut luns: Vec<Lun> = full.unsynced.iter().map(|it| it.0).collect();
+        let mut luns: Vec<Lun> = full.unsynced.iter().map(|(lun, ..)| *lun).collect();
         luns.sort_unstable();
         luns.dedup();
         luns

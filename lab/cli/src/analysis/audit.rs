@@ -86,7 +86,12 @@ struct Loaded {
 }
 
 fn kinds() -> PossibleValuesParser {
-    PossibleValuesParser::new(FailureKind::ALL.iter().map(|it| it.1).chain(["all"]))
+    PossibleValuesParser::new(
+        FailureKind::ALL
+            .iter()
+            .map(|(_, word)| *word)
+            .chain(["all"]),
+    )
 }
 
 impl Audit {
@@ -208,7 +213,7 @@ impl Audit {
         let fail_on = FailureKind::ALL
             .into_iter()
             .filter(counts)
-            .map(|it| it.0)
+            .map(|(kind, _)| kind)
             .collect();
         Options {
             pairs,

@@ -179,5 +179,6 @@ fn is_of_report(path: &Path) -> bool {
         .and_then(|it| it.strip_suffix(".lab.yaml"));
     let numbers = numbers.and_then(|it| it.split_once('-'));
     name == JSON_FILE
-        || numbers.is_some_and(|it| [it.0, it.1].iter().all(|it| it.parse::<u32>().is_ok()))
+        || numbers
+            .is_some_and(|(first, last)| [first, last].iter().all(|it| it.parse::<u32>().is_ok()))
 }

@@ -62,7 +62,7 @@ pub(crate) fn read(path: &Path, variables: &Variables) -> io::Result<Checked> {
 
 /// Gives a built-in lab the scripts that it names.
 pub(crate) fn add_scripts(lab: &mut Lab) {
-    let is_named = |it: &(&str, &str)| lab.text.contains(&format!("./{}", it.0));
+    let is_named = |(file, _): &(&str, &str)| lab.text.contains(&format!("./{}", file));
     lab.scripts = SCRIPTS.into_iter().filter(is_named).collect();
 }
 
@@ -104,7 +104,7 @@ pub(crate) fn names() -> Vec<String> {
         .iter()
         .chain(&APPLICATIONS)
         .chain(&TICKETS)
-        .filter_map(|it| it.0.strip_suffix(ENDING))
+        .filter_map(|(file, _)| file.strip_suffix(ENDING))
         .map(str::to_owned)
         .collect()
 }

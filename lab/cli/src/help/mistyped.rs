@@ -56,7 +56,9 @@ pub(crate) fn for_command(
     next: Option<&str>,
 ) -> Option<String> {
     let lower = word.to_lowercase();
-    let fault = FAULTS.iter().find(|it| it.0.contains(&lower.as_str()));
+    let fault = FAULTS
+        .iter()
+        .find(|(words, ..)| words.contains(&lower.as_str()));
     let meant = match fault {
         _ if !understood.is_empty() => instead(program, understood, word)?,
         Some((_, fault)) => format!("fault {} {fault}", next.unwrap_or("NODE")),
@@ -124,8 +126,8 @@ pub(crate) fn instead(program: &Command, understood: &[String], word: &str) -> O
     };
     let habit = HABITS
         .iter()
-        .find(|it| it.0.contains(&lower.as_str()))
-        .map(|it| it.1);
+        .find(|(words, _)| words.contains(&lower.as_str()))
+        .map(|(_, command)| *command);
     let is_cmdlet = lower.contains("-cluster") || lower.starts_with("get-");
     let cluster = program.find_subcommand("cluster").filter(|_| is_top);
     Some(match habit {

@@ -65,7 +65,11 @@ pub(crate) fn grouped(program: Command) -> Command {
 
 /// Iterates over the command names in both tables. This build may lack some of the commands.
 pub(crate) fn commands() -> impl Iterator<Item = &'static str> {
-    FIRST_DAY.iter().chain(&OTHERS).flat_map(|it| it.1).copied()
+    FIRST_DAY
+        .iter()
+        .chain(&OTHERS)
+        .flat_map(|(_, names)| *names)
+        .copied()
 }
 
 /// Returns a group's title and a line for each of its commands; empty if this build has none.

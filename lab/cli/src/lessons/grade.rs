@@ -320,7 +320,10 @@ impl Pupil for Student<'_> {
         let (own, text) = (self.rows.len() + self.open.len(), folded(asking.text));
         let is_built_in = course::LESSONS.contains(&self.lab.text.as_str());
         let released = course::released_question(&self.lab.name, own).filter(|_| is_built_in);
-        let former = released.into_iter().flat_map(|it| it.1).map(folded);
+        let former = released
+            .into_iter()
+            .flat_map(|(_, texts)| texts)
+            .map(folded);
         let texts: Vec<String> = former.chain([text]).collect();
         let is_meant =
             |it: &Given| texts.contains(&folded(&it.question)) || number(&it.question) == Some(own);

@@ -128,7 +128,7 @@ impl Cluster {
         let logs = Vec::from_iter(logs);
         let paths = Vec::from_iter(
             logs.iter()
-                .map(|it| folder.join(&it.0).display().to_string()),
+                .map(|(name, _)| folder.join(name).display().to_string()),
         );
         Folder(folder).write(Origin::Evidence, logs)?;
         output::print(&match self.format {

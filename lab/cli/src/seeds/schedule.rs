@@ -73,7 +73,7 @@ impl Schedule {
 
     /// Returns the numbers of the schedule's faults.
     pub(crate) fn numbers(&self) -> Vec<usize> {
-        self.faults.iter().map(|it| it.0).collect()
+        self.faults.iter().map(|(number, ..)| *number).collect()
     }
 
     /// Returns the number of the fault to which a step of a report belongs.

@@ -191,7 +191,11 @@ impl Shrink {
     }
 
     fn json(&self, found: &Found) -> String {
-        let (acts, failure) = found.needed.as_ref().map(|it| (&it.0, &it.1)).unzip();
+        let (acts, failure) = found
+            .needed
+            .as_ref()
+            .map(|(acts, failure)| (acts, failure))
+            .unzip();
         let reproduced = |(failed, runs)| json!({ "failed": failed, "runs": runs });
         let document = json!({
             "version": FORMAT_VERSION,

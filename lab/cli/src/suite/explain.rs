@@ -87,7 +87,7 @@ impl Explanation {
     fn cite_if_unsourced(&mut self, section: &str) {
         if self.sources.is_empty() {
             let document = conformance::document(section, &self.name);
-            self.sources.extend(document.map(|it| it.0));
+            self.sources.extend(document.map(|(link, _)| link));
         }
     }
 }
@@ -111,8 +111,10 @@ impl Explain {
         }
         if let Some(first) = unknown.first() {
             let names = properties().into_iter().map(|it| it.name);
-            let hint = match lab_file::nearest(first, names.chain(code::ALL.iter().map(|it| it.1)))
-            {
+            let hint = match lab_file::nearest(
+                first,
+                names.chain(code::ALL.iter().map(|(_, name, _)| *name)),
+            ) {
                 Some(near) => format!("did you mean `{near}`?"),
                 None => "try 1135 or SameSubnetThreshold".to_owned(),
             };
@@ -137,9 +139,9 @@ fn explain(topic: &Topic, reference: &Reference) -> Vec<Explanation> {
     };
     let decimal = word.parse::<u32>().ok();
     let code = Code::parse(word).or_else(|| Code::named(word));
-    let own = code::ALL
-        .iter()
-        .find(|it| Some(it.0) == code.and_then(Code::win32) || it.1.eq_ignore_ascii_case(word));
+    let own = code::ALL.iter().find(|(number, name, _)| {
+        Some(*number) == code.and_then(Code::win32) || name.eq_ignore_ascii_case(word)
+    });
     let id = decimal.and_then(|it| u16::try_from(it).ok());
     let all = [
         id.and_then(|it| event(it, reference)),
@@ -214,7 +216,9 @@ fn of_other_provider(event: &Event) -> Explanation {
 }
 
 fn of_sql_error(number: u32) -> Option<Explanation> {
-    let (_, meaning, causes, check) = events::SQL_ERRORS.iter().find(|it| it.0 == number)?;
+    let (_, meaning, causes, check) = events::SQL_ERRORS
+        .iter()
+        .find(|(known, ..)| *known == number)?;
     Some(Explanation {
         kind: "error",
         name: number.to_string(),
@@ -297,7 +301,7 @@ fn event(id: u16, reference: &Reference) -> Option<Explanation> {
         let listed = row.text.split_once(": ").filter(|_| row.section() == "9");
         let text = row.text.to_lowercase();
         let is_in_text = ["event", "log"].iter().any(|it| text.contains(it)) && id >= 1_000;
-        listed.is_some_and(|it| has_word(it.0, &name)) || is_in_text && has_word(&text, &name)
+        listed.is_some_and(|(ids, _)| has_word(ids, &name)) || is_in_text && has_word(&text, &name)
     };
     let mut rows: Vec<&Fact> = reference.row.iter().filter(is_about).collect();
     rows.sort_by_key(|it| it.section() != "9");

@@ -72,7 +72,7 @@ impl Draft {
         let of_roles = roles
             .iter()
             .flat_map(|it| self.addresses_of(it))
-            .map(|it| it.1);
+            .map(|(_, address)| address);
         let of_machines = ["endpoints", "nodes"].into_iter().flat_map(|section| {
             let names = self.0.names(&[section]).into_iter();
             names.filter_map(move |it| self.0.get(&[section, &it, "address"]))
@@ -154,7 +154,10 @@ impl Draft {
             return Ok(());
         };
         for network in new {
-            if !addresses.iter().any(|it| self.is_in(network, &it.1)) {
+            if !addresses
+                .iter()
+                .any(|(_, address)| self.is_in(network, address))
+            {
                 let added = self.add_address(role, network)?;
                 self.change_providers(role, first, &[first, &added])?;
             }

@@ -124,11 +124,11 @@ impl Draft {
     }
 
     fn object(&self, kind: Kind, name: String) -> Object {
-        let own = PROPERTIES.iter().filter(|it| it.0 == kind);
+        let own = PROPERTIES.iter().filter(|(of, ..)| *of == kind);
         let properties = own.map(|(_, property, takes)| Property {
             name: property,
             value: match takes {
-                Takes::Witness => self.witness().map_or("none", |it| it.0).to_owned(),
+                Takes::Witness => self.witness().map_or("none", |(kind, _)| kind).to_owned(),
                 _ => self
                     .0
                     .names(&kind.path(&name, &keys_of(kind, property)))
@@ -149,7 +149,7 @@ impl Draft {
         self.require(kind, name)?;
         let known = PROPERTIES
             .iter()
-            .find(|it| (it.0, it.1) == (kind, property));
+            .find(|(of, name, _)| (*of, *name) == (kind, property));
         let (_, _, takes) = known.ok_or(format!("there is no property `{property}`"))?;
         let keys = keys_of(kind, property);
         let yaml = |value| {
@@ -196,7 +196,7 @@ fn keys_of(kind: Kind, property: &str) -> Vec<&'static str> {
         (Kind::Role, name) => (GROUP, name),
     };
     let row = table.of(name).take(1);
-    row.flat_map(|it| it.1.split('.')).collect()
+    row.flat_map(|(_, key, ..)| key.split('.')).collect()
 }
 
 #[cfg(test)]

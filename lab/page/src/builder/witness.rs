@@ -15,7 +15,7 @@ impl Draft {
 
     /// Returns the server in the UNC path of the witness share. The server may be an IP address.
     pub(super) fn witness_server(&self) -> Option<String> {
-        let (_, path) = self.witness().filter(|it| it.0 == "share")?;
+        let (_, path) = self.witness().filter(|(kind, _)| *kind == "share")?;
         let server = path.split(['\\', '/']).find(|it| !it.is_empty());
         server.map(str::to_owned)
     }

@@ -15,7 +15,9 @@ use lab_plan::Plan;
 use middle::settings::Witness;
 use top::restype::Runner;
 
-use crate::backend::{Backend, FaultCommand, LabState, MachineCommand, Unable, apply, log_failure};
+use crate::backend::{
+    ActiveMachineFault, Backend, FaultCommand, LabState, MachineCommand, Unable, apply, log_failure,
+};
 use crate::checkers::Change;
 use crate::io_hold::update_paths;
 use crate::log::WorldEvent;
@@ -101,7 +103,9 @@ pub fn heal(lab: &mut dyn Backend, id: FaultId) {
     lab.state_mut().shares.heal(id);
     update_paths(lab);
     let active = &mut lab.state_mut().faults.machines;
-    for (_, fault, node) in active.extract_if(.., |it| it.0 == id).collect::<Vec<_>>() {
+    for ActiveMachineFault { fault, node, .. } in
+        active.extract_if(.., |it| it.id == id).collect::<Vec<_>>()
+    {
         let healed = heal_machine(lab, node, fault);
         log_failure(lab, healed);
     }
@@ -111,7 +115,7 @@ pub fn heal(lab: &mut dyn Backend, id: FaultId) {
 /// faults have hit stay off.
 pub fn switch_on(lab: &mut dyn Backend, node: NodeId) {
     let active = &mut lab.state_mut().faults.machines;
-    active.retain(|(_, fault, of)| *of != node || !keeps_off(*fault));
+    active.retain(|it| it.node != node || !keeps_off(it.fault));
     machines::power_on(lab, node);
 }
 
@@ -119,7 +123,7 @@ pub fn switch_on(lab: &mut dyn Backend, node: NodeId) {
 pub fn on_restart(lab: &mut dyn Backend, resource: ResourceId) {
     let active = &mut lab.untouched_state_mut().faults.until_restart;
     for (id, _) in active
-        .extract_if(.., |it| it.1 == resource)
+        .extract_if(.., |(_, of)| *of == resource)
         .collect::<Vec<_>>()
     {
         lab.state_mut().disk_paths.heal(id);
@@ -175,7 +179,10 @@ fn break_machine(
     fault: MachineFault,
 ) -> Result<(), Unable> {
     begin_machine_fault(lab, node, fault)?;
-    lab.state_mut().faults.machines.push((id, fault, node));
+    lab.state_mut()
+        .faults
+        .machines
+        .push(ActiveMachineFault { id, fault, node });
     Ok(())
 }
 
@@ -213,8 +220,8 @@ fn begin_machine_fault(
 
 /// Heals a machine fault, unless another active fault has the same effect.
 fn heal_machine(lab: &mut dyn Backend, node: NodeId, fault: MachineFault) -> Result<(), Unable> {
-    let active = lab.faults.machines.iter().filter(|it| it.2 == node);
-    let mut others = active.map(|it| it.1);
+    let active = lab.faults.machines.iter().filter(|it| it.node == node);
+    let mut others = active.map(|it| it.fault);
     if others
         .clone()
         .any(|other| other == fault || (keeps_off(other) && keeps_off(fault)))

@@ -411,7 +411,7 @@ pub(crate) fn back_up_database(lab: &mut dyn Backend) {
         .max_by_key(|it| it.tag)
         .map(|it| (it.tag, it.hive.clone()));
     let backup = &mut lab.state_mut().faults.backup;
-    if newest.as_ref().map(|it| it.0) > backup.as_ref().map(|it| it.0) {
+    if newest.as_ref().map(|(tag, _)| *tag) > backup.as_ref().map(|(tag, _)| *tag) {
         *backup = newest;
     }
 }

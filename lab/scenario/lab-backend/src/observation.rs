@@ -335,14 +335,14 @@ fn see_group(observer: &Observer<'_>, group: GroupId) -> GroupSeen {
     let members: Vec<(ResourceId, ResourceSeen)> = members.collect();
     let owners: NodeSet = members
         .iter()
-        .flat_map(|it| it.1.on.keys().copied())
+        .flat_map(|(_, seen)| seen.on.keys().copied())
         .collect();
     let on = |node: NodeId| {
         let plugged = |network| world.networks.of(node.into()).any(|it| it == network);
         let here = members
             .iter()
-            .filter(|it| !is_elsewhere(model, it.0, plugged));
-        GroupState::derive(here.map(|it| it.1.on.get(&node).copied().unwrap_or_default()))
+            .filter(|(id, _)| !is_elsewhere(model, *id, plugged));
+        GroupState::derive(here.map(|(_, seen)| seen.on.get(&node).copied().unwrap_or_default()))
     };
     let state = match owners.len() {
         0 => Some(GroupState::Offline),

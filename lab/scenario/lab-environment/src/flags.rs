@@ -23,7 +23,7 @@ impl FromStr for ShareFlags {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let (name, flags) = text.split_once('=').ok_or("write SERVER/SHARE=FLAGS")?;
-        let is_named = |it: &(&str, &str)| !it.0.is_empty() && !it.1.is_empty();
+        let is_named = |(server, share): &(&str, &str)| !server.is_empty() && !share.is_empty();
         let name = name.split_once('/').filter(is_named);
         let (server, share) = name.ok_or("write SERVER/SHARE")?;
         let number = match flags.strip_prefix("0x") {

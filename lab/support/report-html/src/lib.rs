@@ -134,7 +134,7 @@ impl Display for Cell {
 pub fn data_of(text: &str) -> String {
     let hidden = text
         .split_once(DATA)
-        .and_then(|it| it.1.split_once("</pre>"));
+        .and_then(|(_, rest)| rest.split_once("</pre>"));
     let unescape =
         |text: String, it: char| text.replace(&format!("&#{};", u32::from(it)), &it.to_string());
     match hidden.filter(|_| text.trim_start_matches('\u{feff}').starts_with('<')) {

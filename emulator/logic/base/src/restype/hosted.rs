@@ -94,7 +94,7 @@ impl Hosted {
     /// Sets a start property. Any other name is ignored.
     #[must_use]
     pub fn with(mut self, name: &str, value: &str) -> Self {
-        if let Some((_, known)) = self.values.iter_mut().find(|it| it.0 == name) {
+        if let Some((_, known)) = self.values.iter_mut().find(|(key, _)| *key == name) {
             value.clone_into(known);
         }
         self
@@ -119,8 +119,8 @@ impl Hosted {
     /// Returns the value of a start property, or an empty string for any other name.
     #[must_use]
     pub fn value(&self, name: &str) -> &str {
-        let found = self.values.iter().find(|it| it.0 == name);
-        found.map_or("", |it| &it.1)
+        let found = self.values.iter().find(|(key, _)| *key == name);
+        found.map_or("", |(_, value)| value)
     }
 
     /// Returns a property in milliseconds as a duration, if it is set.

@@ -14,7 +14,11 @@ impl Disk {
     /// Handles [`Outcome::PathRestored`].
     pub(super) fn resume(&mut self, now: Timestamp, flight: Flight) {
         self.generation = None;
-        if let Some((_, outcome)) = self.deferred.as_mut().filter(|it| it.1.is_unit_attention()) {
+        if let Some((_, outcome)) = self
+            .deferred
+            .as_mut()
+            .filter(|(_, outcome)| outcome.is_unit_attention())
+        {
             *outcome = Outcome::PathRestored;
         }
         match self.phase {

@@ -104,7 +104,7 @@ impl Jobs {
         late.extend(
             gone.iter()
                 .filter_map(|id| self.away.remove(id))
-                .map(|it| it.1),
+                .map(|(_, job)| job),
         );
         for job in late {
             end(disk, job.from, IoResult::Refused(IoRefusal::TimedOut), out);

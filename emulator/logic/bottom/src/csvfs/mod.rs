@@ -297,7 +297,12 @@ impl Manager for Csvfs {
     fn expire(&mut self, cx: &mut Context<'_>, out: &mut Outbox<Output>) {
         let now = cx.now.mono;
         let due = |(_, volume): &(&DiskId, &Volume)| volume.deadline() <= now;
-        let due: Vec<DiskId> = self.volumes.iter().filter(due).map(|it| *it.0).collect();
+        let due: Vec<DiskId> = self
+            .volumes
+            .iter()
+            .filter(due)
+            .map(|(disk, _)| *disk)
+            .collect();
         for disk in due {
             let Some(volume) = self.volumes.get_mut(&disk) else {
                 continue;

@@ -101,7 +101,7 @@ impl Request<'_> {
     fn exchange(&mut self, operation: ProtocolOp) -> Option<Vec<ProtocolOp>> {
         let kept = self.remote.session.take();
         let kept = kept.filter(|(name, _)| name == self.caller.name());
-        let mut session = kept.map(|it| it.1).or_else(|| self.bind())?;
+        let mut session = kept.map(|(_, session)| session).or_else(|| self.bind())?;
         let answers = session.request(operation, &mut |it| self.wire.ldap(it), self.entropy)?;
         self.remote.session = Some((self.caller.name().to_owned(), session));
         Some(answers)

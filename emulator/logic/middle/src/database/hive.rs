@@ -152,10 +152,14 @@ impl Hive {
     /// Iterates over a key and its subkeys.
     fn subtree<'a>(&'a self, key: &'a str) -> impl Iterator<Item = (&'a Arc<str>, &'a Values)> {
         let below = format!("{key}\\");
-        let own = self.keys.iter_from(key).next().filter(|it| **it.0 == *key);
+        let own = self
+            .keys
+            .iter_from(key)
+            .next()
+            .filter(|(name, _)| ***name == *key);
         let others = self.keys.iter_from(below.as_str());
         own.into_iter()
-            .chain(others.take_while(move |it| it.0.starts_with(&below)))
+            .chain(others.take_while(move |(name, _)| name.starts_with(&below)))
     }
 
     /// Sets a value, making its key where it is missing.

@@ -253,8 +253,8 @@ impl MemoryStore {
             .cached
             .range(from..)
             .find(|(_, page)| page.is_some())
-            .map(|it| *it.0);
-        let mut durable = self.durable.range(from..).map(|it| *it.0);
+            .map(|(at, _)| *at);
+        let mut durable = self.durable.range(from..).map(|(at, _)| *at);
         let durable = durable.find(|at| !matches!(self.cached.get(at), Some(None)));
         cached.into_iter().chain(durable).min()
     }

@@ -323,7 +323,12 @@ impl FaultDomains {
 
     fn validate(&self, domain: &FaultDomain) -> Result<(), Invalid> {
         let (name, parent) = (&domain.name, &domain.parent);
-        if name.trim().is_empty() || domain.values().iter().any(|it| it.1.len() > TEXT_MAX) {
+        if name.trim().is_empty()
+            || domain
+                .values()
+                .iter()
+                .any(|(_, text)| text.len() > TEXT_MAX)
+        {
             let reason =
                 format!("a fault domain has a name, and texts of at most {TEXT_MAX} bytes");
             return invalid(reason);

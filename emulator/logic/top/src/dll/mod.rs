@@ -142,7 +142,9 @@ impl Cluster<'_> {
                 let is_own = name.is_empty() || is_same(name, self.name);
                 is_own.then(Reply::default).ok_or(SERVER_UNAVAILABLE)
             }
-            Request::OpenResource { name } => self.named(name).map(|it| Reply::number(it.0)),
+            Request::OpenResource { name } => {
+                self.named(name).map(|ResourceId(id)| Reply::number(id))
+            }
             Request::ProviderOfType { of, name, recurse } => {
                 self.provider(*of, *recurse, |it| is_same(it.type_name(), name))
             }
@@ -167,8 +169,10 @@ impl Cluster<'_> {
     fn named(&self, name: &str) -> Result<ResourceId, u32> {
         let near = self.model.of_group(self.settings(self.resource)?.group);
         let all = self.model.resources.iter().map(|(id, it)| (*id, it));
-        let found = near.chain(all).find(|it| is_same(&it.1.name, name));
-        found.map(|it| it.0).ok_or(code::RESOURCE_NOT_FOUND)
+        let found = near
+            .chain(all)
+            .find(|(_, settings)| is_same(&settings.name, name));
+        found.map(|(id, _)| id).ok_or(code::RESOURCE_NOT_FOUND)
     }
 
     fn provider(
@@ -181,7 +185,9 @@ impl Cluster<'_> {
         let counts = |id| recurse || direct.providers().any(|it| it == id);
         let mut providers = self.model.providers_of(of, counts).into_iter();
         let found = providers.find(|it| self.settings(*it).is_ok_and(&is_wanted));
-        found.map(|it| Reply::number(it.0)).ok_or(NO_MORE_ITEMS)
+        found
+            .map(|ResourceId(id)| Reply::number(id))
+            .ok_or(NO_MORE_ITEMS)
     }
 
     fn network_name(&self, of: ResourceId) -> Result<Reply, u32> {

@@ -136,7 +136,7 @@ impl<'a> Drawer<'a> {
         };
         let kinds: Vec<Vec<&Kind>> = classes.iter().map(kinds).collect();
         let mut acts = self.preparation(|class| classes.contains(&class));
-        let mut at = acts.last().map_or(QUIET, |it| it.0);
+        let mut at = acts.last().map_or(QUIET, |(at, _)| *at);
         // Some seeds are busy, some leave time for everything to settle in between.
         let gap_max = self.rng.pick(&[10, 25, 60, 200]).copied().unwrap_or(60);
         while at < length {
@@ -179,7 +179,7 @@ impl<'a> Drawer<'a> {
             .filter(|it| {
                 plan.model
                     .of_group(**it)
-                    .any(|it| it.1.possible_owners.is_some())
+                    .any(|(_, resource)| resource.possible_owners.is_some())
             })
             .map(|it| plan.model.possible_owners(*it, all));
         let replicas = plan.products.sql.values().map(|it| it.nodes());

@@ -71,10 +71,10 @@ impl SwarmPlan {
         let mut acts: Vec<_> = self
             .acts
             .iter()
-            .filter(|it| is_routine(&it.1))
+            .filter(|(_, act)| is_routine(act))
             .cloned()
             .collect();
-        acts.sort_by_key(|it| it.0);
+        acts.sort_by_key(|(at, _)| *at);
         acts.push((self.length, Act::heal()));
         let roles = self
             .lab

@@ -55,7 +55,7 @@ fn inverse(operation: &Operation, lab: &Lab) -> Vec<Operation> {
     let mut inverse = operation.clone();
     match &mut inverse {
         Operation::SetProperty { name, value, .. } => {
-            let Some((_, harmless)) = PROPERTIES.iter().find(|it| it.0 == name) else {
+            let Some((_, harmless)) = PROPERTIES.iter().find(|(known, _)| *known == name) else {
                 return Vec::new();
             };
             *value = PropertyValue::Text((*harmless).to_owned());

@@ -212,7 +212,12 @@ fn server(member: &Member, image: &[u8], options: Options, clocks: &mut Rng) -> 
     let drift = i64::try_from(clocks.below(2 * drift_max + 1)).unwrap_or(0);
     let drift = drift - i64::try_from(drift_max).unwrap_or(0);
     Server {
-        networks: member.machine.adapters.iter().map(|it| it.0).collect(),
+        networks: member
+            .machine
+            .adapters
+            .iter()
+            .map(|(network, _)| *network)
+            .collect(),
         unlinked: Vec::new(),
         silent: Vec::new(),
         faults: base::EntryScripts::new(),

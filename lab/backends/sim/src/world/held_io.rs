@@ -22,7 +22,9 @@ impl World {
     /// Ends the requests whose hold is over.
     pub(super) fn release_held_io(&mut self) {
         let holds = &self.state.io_holds;
-        let over = self.held_io.extract_if(.., |it| !holds.has(it.0, it.1));
+        let over = self
+            .held_io
+            .extract_if(.., |(node, disk, _)| !holds.has(*node, *disk));
         for (node, disk, request) in over.collect::<Vec<_>>() {
             self.release(node, disk, request);
         }

@@ -41,10 +41,10 @@ impl Contact {
         survey: Option<&Survey>,
         timeout: Duration,
     ) -> HealthCheck {
-        let listed = collecting.map(|it| {
-            let (own, listed) =
-                it.0.recv_timeout(timeout)
-                    .map_err(|_| "the collector has not answered in time".to_owned())?;
+        let listed = collecting.map(|Collecting(receiver)| {
+            let (own, listed) = receiver
+                .recv_timeout(timeout)
+                .map_err(|_| "the collector has not answered in time".to_owned())?;
             (self.manifest, self.listing) = (own.manifest, own.listing);
             listed.map_err(|why| why.to_string().replace("\n ", ""))
         });

@@ -100,7 +100,7 @@ fn nodes_of(name: &ClusterName, contact: &mut Contact) -> anyhow::Result<Option<
         let Some(found) = name.computer().and_then(remote_sessions::discover_stopped) else {
             return Err(why);
         };
-        let names = Vec::from_iter(found.nodes.iter().map(|it| it.0.clone()));
+        let names = Vec::from_iter(found.nodes.iter().map(|(node, _)| node.clone()));
         contact.miss(
             "The cluster's list of nodes".to_owned(),
             &format!(

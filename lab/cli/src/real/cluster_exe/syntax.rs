@@ -91,13 +91,19 @@ impl Line {
     /// sentence.
     pub(super) fn parse(arguments: &[String]) -> Result<Self, String> {
         let mut words = arguments.iter().map(String::as_str).peekable();
-        let object = |word: &str| OBJECTS.iter().find(|it| abbreviates(word, it.0, it.1));
+        let object = |word: &str| {
+            OBJECTS
+                .iter()
+                .find(|(short, whole, _)| abbreviates(word, short, whole))
+        };
         let is_name = |word: &&str| !word.starts_with('/');
         let named = words.next_if(|it| it.to_lowercase().starts_with("/cluster:"));
         let named = named.and_then(|it| Some(it.split_once(':')?.1));
         let cluster = named.or_else(|| words.next_if(|it| is_name(it) && object(it).is_none()));
         let found = words.next_if(|it| object(it).is_some()).and_then(object);
-        let (noun, kind) = found.map_or(("cluster", Some(Kind::Cluster)), |it| (it.1, it.2));
+        let (noun, kind) = found.map_or(("cluster", Some(Kind::Cluster)), |(_, noun, kind)| {
+            (*noun, *kind)
+        });
         let name = words.next_if(|it| is_name(it) && found.is_some() && kind.is_some());
         let mut options = Vec::<Given>::new();
         for word in words {
@@ -142,7 +148,7 @@ fn abbreviates(word: &str, short: &str, whole: &str) -> bool {
 
 fn split(word: &str) -> (&str, Option<&str>) {
     word.split_once(':')
-        .map_or((word, None), |it| (it.0, Some(it.1)))
+        .map_or((word, None), |(name, value)| (name, Some(value)))
 }
 
 fn option(word: &str, noun: &str) -> Option<Given> {
@@ -164,8 +170,8 @@ fn option(word: &str, noun: &str) -> Option<Given> {
 }
 
 fn usage(noun: &str) -> String {
-    let forms = SWITCHES.iter().filter(|it| it.2.contains(noun));
-    let forms: String = forms.map(|it| format!(" /{}", it.0)).collect();
+    let forms = SWITCHES.iter().filter(|(.., nouns)| nouns.contains(noun));
+    let forms: String = forms.map(|(form, ..)| format!(" /{}", form)).collect();
     format!("a {noun} has{forms}. The objects are node, group, res[ource] and log")
 }
 

@@ -104,7 +104,7 @@ impl Run {
             ("--timeout 0", suite.timeout == Some(0)),
             ("a flag for disk arrays", self.linux.storage.need_storage()),
         ];
-        if let Some((flag, _)) = refused.iter().find(|it| it.1) {
+        if let Some((flag, _)) = refused.iter().find(|(_, is_given)| *is_given) {
             return Err(format!(
                 "{flag} does not apply to a resource DLL; leave it out"
             ));

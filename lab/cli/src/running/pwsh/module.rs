@@ -153,7 +153,7 @@ fn write(folder: &Path) -> io::Result<()> {
     // On Windows, PowerShell must not find the stand-ins for the commands of Windows itself.
     for (name, text) in FILES
         .iter()
-        .filter(|it| !(platform::IS_WINDOWS && it.0.starts_with("LabWindows/LabWindows.")))
+        .filter(|(name, _)| !(platform::IS_WINDOWS && name.starts_with("LabWindows/LabWindows.")))
     {
         let path = folder.join(name);
         fs::create_dir_all(path.parent().unwrap_or(folder))?;

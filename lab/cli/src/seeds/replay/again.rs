@@ -101,7 +101,7 @@ impl Run {
         let mut run = self.clone();
         match &mut run {
             Self::Scenario(lab, _, acts) => {
-                acts.retain(|it| it.0 < at);
+                acts.retain(|(time, _)| *time < at);
                 acts.push((at, what.step(lab).map_err(Error::msg)?));
             }
             Self::Swarm(plan) => {

@@ -87,7 +87,9 @@ pub(super) fn replace_scenario(
 }
 
 fn draw(rounds: &Rounds<'_>, rng: &mut Rng) -> Round {
-    let possible = WEIGHTS.iter().filter(|it| rounds.lacks(it.0).is_none());
+    let possible = WEIGHTS
+        .iter()
+        .filter(|(round, _)| rounds.lacks(*round).is_none());
     let tickets: Vec<Round> = possible
         .flat_map(|&(round, weight)| vec![round; weight])
         .collect();

@@ -14,7 +14,7 @@ const LISTED_MAX: usize = 12;
 /// Lists the faults and operations that a failure needs, and says where to go on.
 pub(super) fn text(plan: &SwarmPlan, failure: &Failure, file: &Path) -> String {
     let mut acts = plan.only(&needed(plan, failure)).acts;
-    acts.sort_by_key(|it| it.0);
+    acts.sort_by_key(|(at, _)| *at);
     let (seed, all) = (plan.seed, plan.acts.len());
     let mut text = match acts.len() {
         0 => format!("seed {seed} fails without any fault\n"),
@@ -40,8 +40,8 @@ pub(super) fn text(plan: &SwarmPlan, failure: &Failure, file: &Path) -> String {
 /// Returns the numbers of acts that are enough for the failure.
 fn needed(plan: &SwarmPlan, failure: &Failure) -> Vec<usize> {
     let numbered = (1..).zip(&plan.acts);
-    let before = numbered.filter(|(_, it)| it.0 <= failure.at.duration());
-    let (before, mut runs) = (Vec::from_iter(before.map(|it| it.0)), 0);
+    let before = numbered.filter(|(_, (at, _))| *at <= failure.at.duration());
+    let (before, mut runs) = (Vec::from_iter(before.map(|(number, _)| number)), 0);
     let Ok(reduced) = reduce::<Infallible>(&before, 1, |acts| {
         runs += 1;
         let outcome = (runs <= RUNS_MAX).then(|| run_caught(&plan.only(acts)));

@@ -59,7 +59,12 @@ pub(crate) fn write(
 
 fn suite(report: &Report) -> (TestSuite, Vec<Case>) {
     let mut suite = TestSuite::new(report.name());
-    suite.add_properties(report.facts().iter().map(|it| (it.0, it.1.as_str())));
+    suite.add_properties(
+        report
+            .facts()
+            .iter()
+            .map(|(name, value)| (*name, value.as_str())),
+    );
     suite.add_property(("program", version::full()));
     let mut cases = Vec::from_iter(report.cases.iter().map(case));
     // Skipped cases alone would read as a pass.

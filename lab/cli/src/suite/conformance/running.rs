@@ -36,7 +36,10 @@ impl Run {
             ..self.suite.choice.selection()
         };
         let subjects = Vec::from_iter(clusters.iter().map(|it| (it.name(), select(it))));
-        if subjects.iter().all(|it| list(&it.1).is_empty()) {
+        if subjects
+            .iter()
+            .all(|(_, selection)| list(selection).is_empty())
+        {
             return nothing(&self.suite.choice);
         }
         if of_real.is_some() && shard.is_some() {

@@ -51,7 +51,7 @@ const CONCEPTS: &[(&str, &str, &str)] = &[
 pub(super) fn of(word: &str) -> Option<Explanation> {
     let (name, lab, meaning) = CONCEPTS
         .iter()
-        .find(|it| matches!(word.strip_prefix(it.0), Some("" | "s" | "es")))?;
+        .find(|(name, ..)| matches!(word.strip_prefix(name), Some("" | "s" | "es")))?;
     Some(Explanation {
         kind: "concept",
         name: (*name).to_owned(),

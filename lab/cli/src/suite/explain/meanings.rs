@@ -93,7 +93,7 @@ const MEANINGS: &[Row] = &[
 
 /// Returns the row of a property; `name` must have the documented letter case.
 pub(super) fn of(name: &str) -> Option<&'static Row> {
-    MEANINGS.iter().find(|it| it.0 == name)
+    MEANINGS.iter().find(|(property, ..)| *property == name)
 }
 
 #[cfg(test)]

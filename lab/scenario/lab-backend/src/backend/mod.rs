@@ -38,6 +38,7 @@ pub use commands::{FaultCommand, MachineCommand};
 pub use fault_target::FaultTarget;
 pub use holds::IoHolds;
 pub use overload::Overload;
+pub(crate) use state::ActiveMachineFault;
 pub use state::{BackendInfo, LabState};
 pub use touched::{RolesToCheck, TouchCursor};
 

@@ -295,11 +295,18 @@ impl LabState {
     }
 }
 
+#[derive(Clone, Debug)]
+pub(crate) struct ActiveMachineFault {
+    pub(crate) id: FaultId,
+    pub(crate) fault: MachineFault,
+    pub(crate) node: NodeId,
+}
+
 /// The state needed to heal the active faults.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ActiveFaults {
     pub(crate) last_id: u64,
-    pub(crate) machines: Vec<(FaultId, MachineFault, NodeId)>,
+    pub(crate) machines: Vec<ActiveMachineFault>,
     /// Faults of disks and shares that end when their resource is started again.
     pub(crate) until_restart: Vec<(FaultId, ResourceId)>,
     /// The resources that faults have targeted so far; no other resource can be broken.

@@ -56,7 +56,11 @@ impl Displaced {
                 holder: Some(holder),
             } => {
                 self.holders.insert(disk, holder);
-                for key in self.held.iter().filter(|it| it.1 == disk && it.0 != holder) {
+                for key in self
+                    .held
+                    .iter()
+                    .filter(|(node, held)| *held == disk && *node != holder)
+                {
                     self.losses.extend(loss(scene, *key).map(|it| (*key, it)));
                 }
             }
@@ -66,7 +70,7 @@ impl Displaced {
                 self.cleared
                     .extend(owner.map(|it| (it, scene.now + check + scene.lateness)));
             }
-            Change::Ended { node, .. } => self.limit(scene, |it| it.0 == node),
+            Change::Ended { node, .. } => self.limit(scene, |(holder, _)| holder == node),
             _ => {}
         }
     }
@@ -102,7 +106,7 @@ impl Displaced {
     /// Starts the time to react: a check, a challenge by each voter, and the stop.
     fn limit(&mut self, scene: &Scene<'_>, is_over: impl Fn((NodeId, DiskId)) -> bool) {
         let settings = &scene.plan.settings;
-        for (_, loss) in self.losses.iter_mut().filter(|it| is_over(*it.0)) {
+        for (_, loss) in self.losses.iter_mut().filter(|(key, _)| is_over(**key)) {
             let time = settings.disk_arbitration_interval
                 + settings.disk_challenge_wait * loss.voters.len()
                 + settings.regroup.halt;
@@ -119,7 +123,7 @@ fn loss(scene: &Scene<'_>, (node, disk): (NodeId, DiskId)) -> Option<Loss> {
     let is_witness = Settings::read(&snapshot.hive).witness == Witness::Disk(disk);
     let view = snapshot.view.filter(|_| is_witness);
     Some(Loss {
-        voters: view.map_or(NodeSet::EMPTY, |it| it.1),
+        voters: view.map_or(NodeSet::EMPTY, |(_, members)| members),
         until: Timestamp::NEVER,
     })
 }

@@ -27,7 +27,7 @@ impl Checker for FailedMigration {
 
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
         match *change {
-            Change::Ended { node, .. } => self.open.retain(|it, _| it.0 != node),
+            Change::Ended { node, .. } => self.open.retain(|(source, _), _| *source != node),
             Change::Notice { node, notice } => return self.check_notice(scene, node, notice),
             _ => {}
         }

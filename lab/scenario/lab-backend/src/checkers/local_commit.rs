@@ -44,7 +44,7 @@ impl Checker for LocalCommit {
             }
             _ => {}
         }
-        let late = |it: &(&NodeId, &Timestamp)| scene.now.since(*it.1) > STOP_MAX;
+        let late = |(_, since): &(&NodeId, &Timestamp)| scene.now.since(**since) > STOP_MAX;
         match self.failed.iter().find(late) {
             None => Ok(()),
             Some((node, _)) => Err(format!(

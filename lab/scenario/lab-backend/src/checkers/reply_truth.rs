@@ -12,7 +12,7 @@ use super::{Change, Checker, Scene, is_active};
 const EFFECT_MAX: Duration = Duration::from_secs(10);
 
 /// The pause state that a reply implies for a node, to be checked after [`EFFECT_MAX`].
-#[derive(Clone, Debug)]
+#[derive(Clone, Copy, Debug)]
 struct Promise {
     request: RequestId,
     node: NodeId,
@@ -24,8 +24,8 @@ struct Promise {
 #[derive(Clone, Debug, Default)]
 pub(super) struct ReplyTruth {
     promises: Vec<Promise>,
-    /// The latest acknowledged command: when, for which node, and whether it pauses.
-    done: Option<(Timestamp, NodeId, bool)>,
+    /// The latest acknowledged command.
+    done: Option<Promise>,
 }
 
 impl Checker for ReplyTruth {
@@ -63,12 +63,20 @@ impl ReplyTruth {
             return;
         };
         // A node's snapshot arrives after all replies of one instant, so it may be stale here.
-        let just_done = self.done.filter(|it| (it.0, it.1) == (scene.now, node));
+        let just_done = self
+            .done
+            .filter(|it| it.made == scene.now && it.node == node);
         let is_accepted = matches!(reply, AdminReply::Done | AdminReply::Accepted { .. });
+        let acknowledged = Promise {
+            request,
+            node,
+            paused: wanted,
+            made: scene.now,
+        };
         if is_accepted {
-            self.done = Some((scene.now, node, wanted));
+            self.done = Some(acknowledged);
         }
-        let present = shown(scene, node).map(|it| just_done.map_or(it, |done| done.2));
+        let present = shown(scene, node).map(|it| just_done.map_or(it, |done| done.paused));
         // The replies do not reveal the order of two concurrent requests for one node, so neither
         // request is checked.
         let open = |(other, asked): (&RequestId, &crate::checkers::Asked)| {
@@ -88,10 +96,8 @@ impl ReplyTruth {
             _ => return,
         };
         self.promises.push(Promise {
-            request,
-            node,
             paused,
-            made: scene.now,
+            ..acknowledged
         });
     }
 }

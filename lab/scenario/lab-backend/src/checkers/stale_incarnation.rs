@@ -73,7 +73,9 @@ fn are_in_all_views(scene: &Scene<'_>, change: &Change<'_>) -> bool {
     let (mut active, mut common) = (NodeSet::EMPTY, NodeSet(u64::MAX));
     for snapshot in scene.shown(change).filter(|it| is_active(it)) {
         active.insert(snapshot.node);
-        common = snapshot.view.map_or(common, |it| common.intersection(it.1));
+        common = snapshot
+            .view
+            .map_or(common, |(_, members)| common.intersection(members));
     }
     active.is_subset(common)
 }

@@ -56,7 +56,7 @@ impl StopDeadline {
     fn check(&self, scene: &Scene<'_>, deadline: Deadline) -> Result<(), String> {
         let Deadline { lost, recorder, .. } = deadline;
         let first = self.hosted.range((lost, ResourceId(0))..).next();
-        let Some((_, resource)) = first.filter(|it| it.0 == lost) else {
+        let Some((_, resource)) = first.filter(|(host, _)| *host == lost) else {
             return Ok(());
         };
         let is_paused = |node| {

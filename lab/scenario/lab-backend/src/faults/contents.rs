@@ -42,7 +42,10 @@ pub(super) fn corrupt_first_file(
 /// or the damaged bytes have been rewritten since.
 pub(super) fn restore(lab: &mut dyn Backend, id: FaultId) -> Result<(), Unable> {
     let active = &mut lab.state_mut().faults.corruptions;
-    for (_, disk, corruption) in active.extract_if(.., |it| it.0 == id).collect::<Vec<_>>() {
+    for (_, disk, corruption) in active
+        .extract_if(.., |(fault, ..)| *fault == id)
+        .collect::<Vec<_>>()
+    {
         let Corruption { broken, intact, .. } = &corruption;
         let now = lab.read_disk(disk, broken.offset, broken.bytes.len());
         if in_force(lab, disk, &corruption).is_none() && now.as_ref() == Some(&broken.bytes) {

@@ -143,7 +143,8 @@ impl Names {
 
     /// Returns whether a fault keeps all domain controllers from answering.
     pub(super) fn is_silent(&self) -> bool {
-        let down = |it: &(FaultId, DirectoryFault)| it.1 == DirectoryFault::ControllerDown;
+        let down =
+            |(_, fault): &(FaultId, DirectoryFault)| *fault == DirectoryFault::ControllerDown;
         self.faults.iter().any(down)
     }
 

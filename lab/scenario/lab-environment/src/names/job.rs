@@ -82,7 +82,7 @@ impl Names {
         let is_down = self
             .faults
             .iter()
-            .any(|it| it.1 == DirectoryFault::WinsDown);
+            .any(|(_, fault)| *fault == DirectoryFault::WinsDown);
         !is_down && !self.netbios.as_ref().is_some_and(|it| it.is_taken(name))
     }
 

@@ -36,8 +36,9 @@ impl Networks {
     fn blocks(&self, on: NetworkId, one: Stations, other: Stations) -> bool {
         let covers = |all: Stations, some: Stations| all.union(some) == all;
         let cuts = self.rules.iter().filter_map(|(_, rule)| rule.cut());
-        cuts.filter(|it| it.2 == on).any(|(from, to, _)| {
-            (covers(from, one) && covers(to, other)) || (covers(from, other) && covers(to, one))
-        })
+        cuts.filter(|(.., network)| *network == on)
+            .any(|(from, to, _)| {
+                (covers(from, one) && covers(to, other)) || (covers(from, other) && covers(to, one))
+            })
     }
 }

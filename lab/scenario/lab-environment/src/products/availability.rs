@@ -60,7 +60,9 @@ impl AvailabilityGroup {
     #[must_use]
     pub fn primaries_by_lease(&self) -> NodeSet {
         let all = self.primaries.iter();
-        all.filter(|it| !it.1.has_host).map(|it| *it.0).collect()
+        all.filter(|(_, primary)| !primary.has_host)
+            .map(|(node, _)| *node)
+            .collect()
     }
 
     /// Returns the role of a replica; `Unknown` while its SQL Server does not run.
@@ -109,7 +111,7 @@ impl AvailabilityGroup {
         let (node, latest) = self
             .primaries
             .iter()
-            .find(|it| it.1.term == self.confirmed_term)?;
+            .find(|(_, primary)| primary.term == self.confirmed_term)?;
         let promised = &self.promised.get(&latest.authority)?.log;
         (!self.replicas.get(node)?.log.includes(promised)).then_some(*node)
     }
@@ -386,7 +388,9 @@ impl AvailabilityGroup {
             .filter(|_| turn.inputs.member(node).is_some());
         let knows =
             |at, it: &Primary| it.sessions.contains_key(&node) || self.answers(at, node, turn);
-        let primary = replica.and(self.latest_for(node, knows)).map(|it| it.1);
+        let primary = replica
+            .and(self.latest_for(node, knows))
+            .map(|(_, primary)| primary);
         let is_recorded = primary
             .and_then(|it| it.synchronized)
             .is_some_and(|it| it.contains(node));

@@ -58,11 +58,15 @@ impl Balancers {
 
     /// Returns whether another address on a node listens on the probe port of a resource.
     pub(super) fn is_port_in_use(&self, node: NodeId, resource: ResourceId) -> bool {
-        let port = self.probes.addresses.get(&resource).map_or(0, |it| it.0);
+        let port = self
+            .probes
+            .addresses
+            .get(&resource)
+            .map_or(0, |(port, _)| *port);
         let mut others = self
             .listeners
             .iter()
-            .filter(|(it, _)| it.0 == node && it.1 != resource);
+            .filter(|((host, address), _)| *host == node && *address != resource);
         port > 0 && others.any(|(_, it)| it.port == port)
     }
 

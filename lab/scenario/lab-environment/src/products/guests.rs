@@ -175,8 +175,8 @@ fn drains(inputs: &Inputs<'_>) -> BTreeSet<(NodeId, NodeId)> {
         let quarantined = member
             .standings
             .iter()
-            .filter(|it| *it.1 == NodeStanding::Quarantined);
-        quarantined.map(|it| (*it.0, member.node))
+            .filter(|(_, standing)| **standing == NodeStanding::Quarantined);
+        quarantined.map(|(node, _)| (*node, member.node))
     });
     pairs
         .filter(|&(from, to)| inputs.awake.contains(from) && inputs.are_connected(from, to))

@@ -275,7 +275,7 @@ impl Products {
 
     /// Heals the faults with this id.
     pub fn heal(&mut self, id: FaultId) {
-        self.faults.retain(|it| it.0 != id);
+        self.faults.retain(|(active, _)| *active != id);
         self.seen = None;
     }
 
@@ -348,7 +348,7 @@ impl Products {
 
     /// Advances all models to the current time and state of the lab; returns their effects.
     pub fn update(&mut self, inputs: Inputs<'_>) -> Effects {
-        let faults: Vec<ProductFault> = self.faults.iter().map(|it| it.1).collect();
+        let faults: Vec<ProductFault> = self.faults.iter().map(|(_, fault)| *fault).collect();
         let mut turn = Turn::new(inputs, faults, std::mem::take(&mut self.held));
         self.balancers.update(&mut turn);
         self.sql.update(&mut turn);
@@ -358,9 +358,9 @@ impl Products {
         self.update_warm_ups(&mut turn);
         self.balancers.begin_probes(&mut turn, &self.warm_ups);
         let events = &mut turn.effects.events;
-        events.retain(|it| inputs.powered.contains(it.0));
+        events.retain(|(node, ..)| inputs.powered.contains(*node));
         self.held = events
-            .extract_if(.., |it| !inputs.awake.contains(it.0))
+            .extract_if(.., |(node, ..)| !inputs.awake.contains(*node))
             .collect();
         (self.deadline, self.seen) = (turn.deadline, Some(inputs.changes));
         turn.effects
@@ -486,6 +486,6 @@ impl Products {
     }
 
     fn has(&self, fault: ProductFault) -> bool {
-        self.faults.iter().any(|it| it.1 == fault)
+        self.faults.iter().any(|(_, active)| *active == fault)
     }
 }

@@ -91,8 +91,9 @@ impl Product for Replication {
     }
 
     fn outage(&self, of: &Service<'_>, _: &Faults) -> Option<String> {
-        let mut holding = self.disks.iter().filter(|it| it.1.holds_writes());
-        let (disk, _) = holding.find(|it| of.plan.written_disks(of.resource).contains(it.0))?;
+        let mut holding = self.disks.iter().filter(|(_, disk)| disk.holds_writes());
+        let (disk, _) =
+            holding.find(|(disk, _)| of.plan.written_disks(of.resource).contains(disk))?;
         let (name, disk) = (of.name(), of.plan.names.of_disk(*disk));
         Some(format!(
             "the writes of {name} wait for the other copy of {disk}"

@@ -74,8 +74,13 @@ impl Drive {
 #[derive(Clone, Debug, Default)]
 struct Copies {
     stale: NodeSet,
-    /// The nodes that are being repaired, and when that ends.
-    repair: Option<(NodeSet, Timestamp)>,
+    repair: Option<Repair>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Repair {
+    nodes: NodeSet,
+    ends: Timestamp,
 }
 
 impl Spaces {
@@ -112,7 +117,7 @@ impl Spaces {
         let disks = pool.disks.iter();
         let lost = disks
             .filter(|(disk, copies)| !survives(pool, **copies, out(**copies).union(stale(*disk))));
-        lost.map(|it| *it.0).collect()
+        lost.map(|(disk, _)| *disk).collect()
     }
 
     pub(super) fn set_maintenance(&mut self, pool: &Pool, drives: &[u32], on: bool) {
@@ -223,8 +228,8 @@ impl Spaces {
     /// cluster has no members, so that the next cluster to form can find the disks.
     fn detach(&mut self, states: &States, turn: &mut Turn<'_>) {
         let disks = states.disks.iter().filter(|_| !self.present.is_empty());
-        let detached = disks.filter(|it| *it.1 == VirtualDiskState::Detached);
-        let detached: BTreeSet<DiskId> = detached.map(|it| *it.0).collect();
+        let detached = disks.filter(|(_, state)| **state == VirtualDiskState::Detached);
+        let detached: BTreeSet<DiskId> = detached.map(|(disk, _)| *disk).collect();
         if detached != self.detached {
             self.detached.clone_from(&detached);
             turn.effects.detached = Some(detached);
@@ -280,7 +285,7 @@ impl Copies {
         repair_time: Duration,
         turn: &mut Turn<'_>,
     ) -> VirtualDiskState {
-        if let Some((nodes, _)) = self.repair.take_if(|it| it.1 <= turn.now) {
+        if let Some(Repair { nodes, .. }) = self.repair.take_if(|it| it.ends <= turn.now) {
             self.stale = self.stale.difference(nodes);
         }
         if !survives(failed.union(self.stale)) {
@@ -289,9 +294,12 @@ impl Copies {
         }
         self.stale = self.stale.union(failed);
         let returned = self.stale.difference(failed);
-        let going_on = self.repair.filter(|it| it.0 == returned);
-        let repair = going_on.unwrap_or((returned, turn.now + repair_time));
-        self.repair = Some(repair).filter(|it| !it.0.is_empty() && !turn.has_reached(it.1));
+        let going_on = self.repair.filter(|it| it.nodes == returned);
+        let repair = going_on.unwrap_or(Repair {
+            nodes: returned,
+            ends: turn.now + repair_time,
+        });
+        self.repair = Some(repair).filter(|it| !it.nodes.is_empty() && !turn.has_reached(it.ends));
         if self.repair.is_some() {
             return VirtualDiskState::InService;
         }

@@ -115,7 +115,7 @@ impl Product for Sql {
 pub(super) fn is_silent(node: NodeId, resource: ResourceId, faults: &Faults) -> bool {
     let has = |fault| {
         let fault = ProductFault::Sql(resource, node, fault);
-        faults.iter().any(|it| it.1 == fault)
+        faults.iter().any(|(_, active)| *active == fault)
     };
     has(SqlFault::Stalled) || has(SqlFault::ServiceDown) || has(SqlFault::DatabaseDiskLost)
 }

@@ -64,7 +64,7 @@ const SYSTEM: &[(u16, &str)] = &[
 pub(super) fn system(routes: &Routes<'_>, id: u16, notice: &Notice) -> String {
     let plan = routes.plan;
     let words = notice_text(notice, &plan.names);
-    let Some((_, template)) = SYSTEM.iter().find(|it| it.0 == id) else {
+    let Some((_, template)) = SYSTEM.iter().find(|(known, _)| *known == id) else {
         return words;
     };
     let resource = match notice {

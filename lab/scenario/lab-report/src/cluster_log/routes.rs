@@ -136,8 +136,10 @@ impl Routes<'_> {
     fn endpoint(&self, node: NodeId, network: NetworkId) -> String {
         let member = self.plan.member(node);
         let adapters = member.map_or(&[][..], |it| &it.machine.adapters);
-        let adapter = adapters.iter().find(|it| it.0 == network);
-        let address = adapter.or(adapters.first()).map(|it| it.1.to_string());
+        let adapter = adapters.iter().find(|(on, _)| *on == network);
+        let address = adapter
+            .or(adapters.first())
+            .map(|(_, address)| address.to_string());
         format!("{}:~{PORT}~", address.unwrap_or_default())
     }
 }

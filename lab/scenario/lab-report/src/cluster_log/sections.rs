@@ -84,7 +84,11 @@ fn tables(plan: &Plan) -> [(&'static str, Vec<String>); 8] {
         [id.0.to_string(), it.name.clone(), kind, group]
     });
     let groups = model.groups.keys().map(|id| {
-        let resources = Vec::from_iter(model.of_group(*id).map(|it| it.0.0.to_string()));
+        let resources = Vec::from_iter(
+            model
+                .of_group(*id)
+                .map(|(resource, _)| resource.0.to_string()),
+        );
         [id.0.to_string(), names.of_group(*id), resources.join(" ")]
     });
     let nodes = plan.all().iter().map(|it| {

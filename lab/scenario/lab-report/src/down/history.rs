@@ -89,7 +89,11 @@ impl History {
             }
             Notice::NodeQuarantined { node } => NodeSet::one(node),
             // A member that joins times the quarantines that it finds from then on.
-            Notice::Joined { .. } => self.quarantines.keys().map(|it| it.0).collect(),
+            Notice::Joined { .. } => self
+                .quarantines
+                .keys()
+                .map(|(quarantined, _)| *quarantined)
+                .collect(),
             _ => return,
         };
         for node in quarantined.iter() {

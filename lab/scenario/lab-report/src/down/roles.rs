@@ -52,10 +52,10 @@ impl Roles<'_> {
                 retried_at: None,
             }]
         };
-        if resources().all(|it| self.runs(it.0)) {
+        if resources().all(|(id, _)| self.runs(id)) {
             return Vec::new();
         }
-        if !resources().any(|it| self.model.is_kept_online(it.0)) {
+        if !resources().any(|(id, _)| self.model.is_kept_online(id)) {
             return whole(Some(Rule::KeptOffline));
         }
         if members.is_empty() {
@@ -102,7 +102,7 @@ impl Roles<'_> {
     fn hold(&self, group: GroupId, owner: NodeId) -> Option<Rule> {
         let products = &self.world.plan.products;
         let volume = |id| products.machines.get(&id)?.volume;
-        let mut volumes = self.model.of_group(group).filter_map(|it| volume(it.0));
+        let mut volumes = self.model.of_group(group).filter_map(|(id, _)| volume(id));
         if self.history.manual.contains(&(owner, group)) {
             Some(Rule::NoAutoStart)
         } else if volumes.any(|disk| products.volumes.get(&disk).is_none_or(|it| !self.runs(*it))) {

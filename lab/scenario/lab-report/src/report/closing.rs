@@ -84,12 +84,12 @@ impl MeasuredLimit {
     }
 
     fn is_met(&self) -> bool {
-        self.margin.is_some_and(|it| it.0 >= 0.0)
+        self.margin.is_some_and(|Millis(margin)| margin >= 0.0)
     }
 
     /// Returns whether the result could have been another with that much more or less time.
     fn hinges_on(&self, time: Millis) -> bool {
-        self.margin.map_or(0.0, |it| it.0.abs()) < time.0
+        self.margin.map_or(0.0, |Millis(margin)| margin.abs()) < time.0
     }
 }
 
@@ -166,7 +166,7 @@ impl RunReport {
     /// deadlines, which most steps have, only the closest has one.
     fn limit_lines(&self) -> Vec<String> {
         let mut all = Vec::from_iter(&self.limits);
-        let margin = |it: &MeasuredLimit| it.margin.map_or(f64::MIN, |it| it.0);
+        let margin = |it: &MeasuredLimit| it.margin.map_or(f64::MIN, |Millis(margin)| margin);
         all.sort_by(|one, other| margin(one).total_cmp(&margin(other)));
         let mut known = BTreeSet::new();
         all.retain(|it| {

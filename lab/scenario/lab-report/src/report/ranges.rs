@@ -15,8 +15,8 @@ pub struct Ranges(pub(super) Vec<(i64, i64)>);
 impl Ranges {
     /// Returns whether a number is in one of the ranges.
     pub fn contains(&self, number: i64) -> bool {
-        let place = self.0.partition_point(|it| it.1 < number);
-        self.0.get(place).is_some_and(|it| it.0 <= number)
+        let place = self.0.partition_point(|(_, last)| *last < number);
+        self.0.get(place).is_some_and(|(first, _)| *first <= number)
     }
 
     /// Returns whether there is no number.
@@ -26,7 +26,7 @@ impl Ranges {
 
     /// Iterates over all numbers in ascending order.
     pub fn iter(&self) -> impl Iterator<Item = i64> {
-        self.0.iter().flat_map(|it| it.0..=it.1)
+        self.0.iter().flat_map(|(first, last)| *first..=*last)
     }
 
     /// Returns how many numbers it has.
@@ -35,7 +35,7 @@ impl Ranges {
         let lengths = self
             .0
             .iter()
-            .map(|it| it.1.abs_diff(it.0).saturating_add(1));
+            .map(|(first, last)| last.abs_diff(*first).saturating_add(1));
         lengths.fold(0, u64::saturating_add)
     }
 }

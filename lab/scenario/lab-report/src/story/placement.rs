@@ -40,7 +40,10 @@ pub(super) fn why_there(
         (placement.full, "Without the memory for it"),
     ];
     let mut why = format!("Why there? {}", reason(rule, placement, (from, to), names));
-    for (nodes, because) in passed_over.into_iter().filter(|it| !it.0.is_empty()) {
+    for (nodes, because) in passed_over
+        .into_iter()
+        .filter(|(nodes, _)| !nodes.is_empty())
+    {
         why += &format!(" {because}: {}.", list(nodes.iter(), names));
     }
     why

@@ -11,11 +11,18 @@ use lab_plan::Plan;
 
 use super::{Wording, because, placement, plainly, seconds};
 
+/// A role's next owner, with the placement inputs and the members when it was chosen.
+#[derive(Clone, Debug)]
+struct Choice {
+    node: NodeId,
+    placement: Placement,
+    members: NodeSet,
+}
+
 #[derive(Clone, Debug, Default)]
 pub(super) struct Roles {
     owners: BTreeMap<GroupId, NodeId>,
-    /// Each role's chosen next owner, with the placement inputs and the members at that time.
-    chosen: BTreeMap<GroupId, (NodeId, Placement, NodeSet)>,
+    chosen: BTreeMap<GroupId, Choice>,
     /// The roles that are not online for a reason other than a planned move.
     interrupted: BTreeSet<GroupId>,
     /// When the latest fault began; `None` if that fault was a planned stop, such as a reboot.
@@ -30,7 +37,7 @@ impl Roles {
     }
 
     pub(super) fn has_any_on(&self, node: NodeId, plan: &Plan) -> bool {
-        let mut owned = self.owners.iter().filter(|it| *it.1 == node);
+        let mut owned = self.owners.iter().filter(|(_, owner)| **owner == node);
         owned.any(|(group, _)| plan.model.groups.contains_key(group))
     }
 
@@ -49,8 +56,14 @@ impl Roles {
                 node,
                 placement,
             } => {
-                self.chosen
-                    .insert(*group, (*node, placement.clone(), members));
+                self.chosen.insert(
+                    *group,
+                    Choice {
+                        node: *node,
+                        placement: placement.clone(),
+                        members,
+                    },
+                );
                 None
             }
             Notice::GroupMoved {
@@ -118,8 +131,9 @@ impl Roles {
                 format!("{name} {verb} from {from} to {to_name}.")
             }
         };
-        let chosen = self.chosen.remove(&group).filter(|it| it.0 == to);
-        let why = chosen.map(|it| placement::why_there(&it.1, (from, to), it.2, &plan.names));
+        let chosen = self.chosen.remove(&group).filter(|it| it.node == to);
+        let why = chosen
+            .map(|it| placement::why_there(&it.placement, (from, to), it.members, &plan.names));
         (say, why)
     }
 }

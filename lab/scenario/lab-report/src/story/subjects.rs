@@ -47,7 +47,9 @@ impl Subject {
             Self::Node(_) => "nodes",
             Self::Disk(_) => "disks",
             Self::Group(it) => {
-                let noun = model.of_group(it).find_map(|it| of_kind(it.1.kind()));
+                let noun = model
+                    .of_group(it)
+                    .find_map(|(_, resource)| of_kind(resource.kind()));
                 noun.unwrap_or("roles")
             }
             Self::Resource(it) => {

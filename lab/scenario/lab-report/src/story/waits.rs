@@ -191,8 +191,8 @@ impl Timers {
     fn advance(&mut self, to: Timestamp) {
         while let Some(due) = self.next_due.filter(|it| *it <= to) {
             self.now = self.now.max(due);
-            let over = self.begun.iter().filter(|it| it.1.due == Some(due));
-            for key in over.map(|it| *it.0).collect::<Vec<_>>() {
+            let over = self.begun.iter().filter(|(_, wait)| wait.due == Some(due));
+            for key in over.map(|(key, _)| *key).collect::<Vec<_>>() {
                 self.end(key, Ending::Expired);
             }
             self.next_due = self.begun.values().filter_map(|it| it.due).min();

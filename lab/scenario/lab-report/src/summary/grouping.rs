@@ -26,14 +26,30 @@ const ROLES_MIN: usize = 3;
 /// The longest time from a node's detection as down to its removal, for both to share a line.
 const REMOVAL_GAP: Duration = Duration::from_secs(30);
 
-/// The data that the items of one line share: the words before and after the subjects, the kind of
-/// subject, the event id, whether they are unfinished waits, and the side of a partition.
-type Key = (String, String, &'static str, Option<u16>, bool, usize);
+/// The data that the items of one line share.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Key {
+    /// The words before and after the subjects.
+    before: String,
+    after: String,
+    noun: &'static str,
+    event: Option<u16>,
+    is_open_wait: bool,
+    /// The sides of a partition detect each other as down, and each gets a line.
+    side: usize,
+}
 
-/// Items with the same key, each with its index among all items.
+/// An item or a line, with its position among all items.
+#[derive(Debug)]
+struct Numbered<T> {
+    number: usize,
+    value: T,
+}
+
+/// Items with the same key.
 #[derive(Debug, Default)]
 struct Group {
-    items: Vec<(usize, Item)>,
+    items: Vec<Numbered<Item>>,
     subjects: BTreeSet<Subject>,
     /// If the items report nodes as down: the Windows event id of these nodes' removal from the
     /// cluster.
@@ -43,8 +59,8 @@ struct Group {
 impl Group {
     /// Returns whether an item is a detection by the other side of those in this group.
     fn opposes(&self, item: &Item, form: &Form) -> bool {
-        let is_detector = |it: &(usize, Item)| {
-            let place = it.1.form.as_ref().and_then(|it| it.place);
+        let is_detector = |it: &Numbered<Item>| {
+            let place = it.value.form.as_ref().and_then(|it| it.place);
             place.map(Subject::Node) == Some(form.subject)
         };
         form.place.is_some_and(|by| {
@@ -55,7 +71,7 @@ impl Group {
     }
 
     fn last_at(&self) -> Timestamp {
-        self.items.last().map_or(Timestamp::ZERO, |it| it.1.at)
+        self.items.last().map_or(Timestamp::ZERO, |it| it.value.at)
     }
 }
 
@@ -88,7 +104,7 @@ impl Grouping {
             let is_same = |it: &Group| {
                 it.items
                     .iter()
-                    .all(|it| it.1.sentence.topic == item.sentence.topic)
+                    .all(|it| it.value.sentence.topic == item.sentence.topic)
             };
             self.open.retain(|_, it| {
                 groups
@@ -109,7 +125,10 @@ impl Grouping {
                     self.detections.insert(form.subject, place);
                 }
             }
-            group.items.push((self.count, item));
+            group.items.push(Numbered {
+                number: self.count,
+                value: item,
+            });
         }
     }
 
@@ -117,21 +136,19 @@ impl Grouping {
     fn place_for(&mut self, item: &Item, plan: &Plan) -> Option<usize> {
         let new = self.groups.len();
         if let Some(form) = &item.form {
-            let noun = form.subject.noun(plan);
-            let is_open = matches!(item.source, Source::Wait(it) if it.ending == Ending::Open);
-            let mut key = (
-                form.before.clone(),
-                form.after.clone(),
-                noun,
-                item.id,
-                is_open,
-                0,
-            );
+            let mut key = Key {
+                before: form.before.clone(),
+                after: form.after.clone(),
+                noun: form.subject.noun(plan),
+                event: item.id,
+                is_open_wait: matches!(item.source, Source::Wait(it) if it.ending == Ending::Open),
+                side: 0,
+            };
             let opposes = |place: &usize| self.groups[*place].opposes(item, form);
             while matches!(form.subject, Subject::Node(_))
                 && self.open.get(&key).is_some_and(opposes)
             {
-                key.5 += 1;
+                key.side += 1;
             }
             let known = self.open.get(&key).copied();
             if let Some(group) = known.and_then(|it| self.groups.get(it)) {
@@ -152,10 +169,10 @@ impl Grouping {
 
     /// Returns the lines. A group's line is placed at the position of its last item.
     pub(super) fn lines(self, plan: &Plan) -> Vec<Line> {
-        let mut lines: Vec<(usize, Line)> = Vec::new();
+        let mut lines: Vec<Numbered<Line>> = Vec::new();
         for group in &self.groups {
             let is_of_roles = |it: &Subject| !matches!(it, Subject::Node(_));
-            let is_wait = |it: &(usize, Item)| matches!(it.1.source, Source::Wait(_));
+            let is_wait = |it: &Numbered<Item>| matches!(it.value.source, Source::Wait(_));
             let stays_apart = group.items.len() < ROLES_MIN
                 && group.subjects.iter().any(is_of_roles)
                 && !group.items.iter().any(is_wait);
@@ -163,8 +180,8 @@ impl Grouping {
             let parts = group.items.chunks(size.max(1));
             lines.extend(parts.filter_map(|it| line(it, group.removal, plan)));
         }
-        lines.sort_by_key(|it| it.0);
-        lines.into_iter().map(|it| it.1).collect()
+        lines.sort_by_key(|it| it.number);
+        lines.into_iter().map(|it| it.value).collect()
     }
 }
 
@@ -177,9 +194,13 @@ fn longest_gap(item: &Item, form: &Form, plan: &Plan) -> Duration {
     }
 }
 
-fn line(items: &[(usize, Item)], removal: Option<u16>, plan: &Plan) -> Option<(usize, Line)> {
-    let ((_, first), (place, last)) = (items.first()?, items.last()?);
-    let all = || items.iter().map(|it| &it.1);
+fn line(items: &[Numbered<Item>], removal: Option<u16>, plan: &Plan) -> Option<Numbered<Line>> {
+    let first = &items.first()?.value;
+    let Numbered {
+        number,
+        value: last,
+    } = items.last()?;
+    let all = || items.iter().map(|it| &it.value);
     let (mut sentence, mut names) = (last.sentence.clone(), None);
     let lead = wait_lead(all());
     if let Some(form) = last
@@ -223,7 +244,10 @@ fn line(items: &[(usize, Item)], removal: Option<u16>, plan: &Plan) -> Option<(u
         heard: last.heard,
         is_sentence: items.len() == 1 && matches!(last.source, Source::Story),
     };
-    Some((*place, line))
+    Some(Numbered {
+        number: *number,
+        value: line,
+    })
 }
 
 fn sorted(subjects: impl Iterator<Item = Subject>) -> Vec<Subject> {

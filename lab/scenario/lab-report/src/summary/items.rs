@@ -196,7 +196,7 @@ impl Selector {
         let ends =
             |group: &GroupId, on: &mut NodeId| *on == node && !(keeps_guests && is_guest(*group));
         let lost = self.running.extract_if(.., ends);
-        lost.map(|it| Subject::Group(it.0)).collect()
+        lost.map(|(group, _)| Subject::Group(group)).collect()
     }
 }
 

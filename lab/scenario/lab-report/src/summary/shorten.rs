@@ -57,7 +57,7 @@ fn count_repeats(lines: &[Line]) -> Vec<Row<'_>> {
     for (place, line) in lines.iter().enumerate() {
         // Waits that differ only in their measured length count as the same line.
         let say = line.sentence.say.as_str();
-        let words = say.split_once(" s for ").map_or(say, |it| it.1);
+        let words = say.split_once(" s for ").map_or(say, |(_, reason)| reason);
         let key = (words, say.split(' ').next(), &line.names);
         alike.entry(key).or_default().push((place, line));
     }
@@ -73,6 +73,6 @@ fn count_repeats(lines: &[Line]) -> Vec<Row<'_>> {
         }
         rows.extend(all.into_iter().map(|(place, it)| (place, Row::Line(it))));
     }
-    rows.sort_by_key(|it| it.0);
-    rows.into_iter().map(|it| it.1).collect()
+    rows.sort_by_key(|(place, _)| *place);
+    rows.into_iter().map(|(_, row)| row).collect()
 }

@@ -48,13 +48,13 @@ impl MemoryUse {
         let keys = old.hive.keys().diff(now.hive.keys());
         let resources = keys
             .filter_map(|(key, ..)| resource_of(key))
-            .chain(old.resources.diff(&now.resources).map(|it| *it.0))
-            .chain(old.states.diff(&now.states).map(|it| *it.0));
+            .chain(old.resources.diff(&now.resources).map(|(id, ..)| *id))
+            .chain(old.states.diff(&now.states).map(|(id, ..)| *id));
         // A resource that leaves a group changes the settings of that group.
         resources
             .filter_map(|id| Some(now.resources.get(&id)?.group))
-            .chain(old.groups.diff(&now.groups).map(|it| *it.0))
-            .chain(old.owners.diff(&now.owners).map(|it| *it.0))
+            .chain(old.groups.diff(&now.groups).map(|(id, ..)| *id))
+            .chain(old.owners.diff(&now.owners).map(|(id, ..)| *id))
             .collect()
     }
 

@@ -137,7 +137,7 @@ impl Supervisor {
         let machine = self
             .resources
             .running_machine(turn.model, &self.groups, group)
-            .map(|it| it.1);
+            .map(|(_, machine)| machine);
         if let Some(kind) = machine.and_then(Hosted::default_move) {
             return kind;
         }

@@ -133,7 +133,11 @@ pub(super) fn change_group(
         return Err(Refusal(code::QUORUM_NOT_ALLOWED, reason));
     }
     let going = connected(turn.model, from, resource);
-    for (id, settings) in turn.model.of_group(from).filter(|it| going.contains(&it.0)) {
+    for (id, settings) in turn
+        .model
+        .of_group(from)
+        .filter(|(id, _)| going.contains(id))
+    {
         refuse_core(turn, id)?;
         refuse_taken_name(turn.model, to, &settings.name)?;
         refuse_pending(turn.model, &supervisor.resources, id)?;

@@ -81,7 +81,7 @@ fn outcome(turn: &Turn<'_, '_>, supervisor: &Supervisor, task: Task) -> Outcome 
     match task.work {
         Work::MoveGroup { group, from, to } => move_outcome(turn, supervisor, group, from, to),
         Work::SwitchGroup { group, online } => {
-            let resources: Vec<ResourceId> = turn.model.of_group(group).map(|it| it.0).collect();
+            let resources: Vec<ResourceId> = turn.model.of_group(group).map(|(id, _)| id).collect();
             switch_outcome(turn, supervisor, group, &resources, online)
         }
         Work::SwitchResource { resource, online } => switch_outcome(
@@ -330,7 +330,8 @@ pub(crate) fn has_lost_volume(turn: &Turn<'_, '_>, groups: &Groups, group: Group
         .is_some_and(|(volume, of)| {
             turn.reported_state(volume) == ResourceState::Failed
                 || !turn.model.is_kept_online(volume)
-                || owned(turn, groups, of).is_err_and(|it| it.0 != code::NOT_GROUP_OWNER)
+                || owned(turn, groups, of)
+                    .is_err_and(|Refusal(error, ..)| error != code::NOT_GROUP_OWNER)
         })
 }
 

@@ -24,9 +24,15 @@ const WATCHDOG_TIMEOUTS: u32 = 4;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Faults {
     scripts: EntryScripts,
-    /// Resources whose stuck call keeps a host from ending, each with the host and the time at
-    /// which the host's watchdog expires.
-    blocking: BTreeMap<ResourceId, (Place, Option<Timestamp>)>,
+    /// Resources whose stuck call keeps a host from ending.
+    blocking: BTreeMap<ResourceId, BlockedHost>,
+}
+
+#[derive(Clone, Debug)]
+struct BlockedHost {
+    place: Place,
+    /// When its watchdog expires, if it has one.
+    expiry: Option<Timestamp>,
 }
 
 impl Faults {
@@ -41,7 +47,7 @@ impl Faults {
 
     /// Returns whether a host is being ended, and waits for stuck I/O.
     pub(crate) fn is_blocked(&self, place: Place) -> bool {
-        self.blocking.values().any(|it| it.0 == place)
+        self.blocking.values().any(|it| it.place == place)
     }
 }
 
@@ -75,21 +81,26 @@ impl Resources {
         let is_watched = turn.middle().version.has(Feature::HostWatchdog);
         let timeout = resource.deadlock_timeout.filter(|_| is_watched);
         let expiry = timeout.map(|it| turn.now() + it * WATCHDOG_TIMEOUTS);
-        self.faults
-            .blocking
-            .entry(id)
-            .or_insert((resource.place, expiry));
+        self.faults.blocking.entry(id).or_insert(BlockedHost {
+            place: resource.place,
+            expiry,
+        });
         self.arm_watchdog(turn);
         true
     }
 
     fn arm_watchdog(&self, turn: &mut Turn<'_, '_>) {
-        let first = self.faults.blocking.values().filter_map(|it| it.1).min();
+        let first = self
+            .faults
+            .blocking
+            .values()
+            .filter_map(|it| it.expiry)
+            .min();
         turn.deadlines.set(NodeTimer::Watchdog, first);
     }
 
     fn io_completed(&mut self, turn: &mut Turn<'_, '_>, groups: &mut Groups, id: ResourceId) {
-        let blocked = self.faults.blocking.remove(&id).map(|it| it.0);
+        let blocked = self.faults.blocking.remove(&id).map(|it| it.place);
         self.arm_watchdog(turn);
         let resource = self.records.get_mut(&id);
         match (

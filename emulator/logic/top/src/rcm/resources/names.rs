@@ -118,11 +118,12 @@ pub(crate) fn with_node_addresses(
     let (hive, cluster) = (&turn.middle().hive, &turn.middle().settings);
     let role = |network| cluster.networks.get(network).map(|it| it.role);
     let interfaces = cluster.nodes.values().flat_map(|it| &it.interfaces);
-    let public = interfaces.filter(|it| role(it.0) == Some(NetworkRole::ClusterAndClient));
+    let public =
+        interfaces.filter(|(network, _)| role(*network) == Some(NetworkRole::ClusterAndClient));
     let key = format!("{}\\Parameters", ResourceSettings::key(id));
     let mut settings = Box::new(network_name::read(hive, &key));
     settings.distributed = true;
-    let addresses = public.map(|it| it.1.clone()).collect();
+    let addresses = public.map(|(_, address)| address.clone()).collect();
     ResourceParameters::NetworkName {
         name,
         addresses,

@@ -238,7 +238,9 @@ fn state(run: &Run<'_>) -> BTreeMap<String, String> {
     let mut state = BTreeMap::new();
     for (key, values) in authority(world).iter().flat_map(|it| it.hive.keys()) {
         let entry = |(name, value): (_, &Value)| (format!("{key}/{name}"), format!("{value:?}"));
-        let lasting = values.iter().filter(|it| !TIME_STAMPS.contains(&it.0));
+        let lasting = values
+            .iter()
+            .filter(|(name, _)| !TIME_STAMPS.contains(name));
         state.extend(lasting.map(entry));
     }
     for (node, it) in &seen.nodes {

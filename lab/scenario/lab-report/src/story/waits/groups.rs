@@ -137,7 +137,7 @@ fn of_owner(timers: &mut Timers, node: NodeId, notice: &Notice, plan: &Plan) {
             // End the wait for the lost owner too: that node may have announced that it has
             // stopped, which shortens the wait.
             let mut providers = plan.model.of_group(group);
-            if !providers.any(|it| disk_of(plan, it.0).is_some()) {
+            if !providers.any(|(id, _)| disk_of(plan, id).is_some()) {
                 timers.end(here(Slot::LostOwner, group), Early);
             }
         }

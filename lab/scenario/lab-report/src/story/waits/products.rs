@@ -28,7 +28,10 @@ impl Products {
             return;
         };
         self.primaries.retain(|_, primary| *primary != node);
-        for (_, resource) in self.synchronized.extract_if(.., |it| it.0 == node) {
+        for (_, resource) in self
+            .synchronized
+            .extract_if(.., |(replica, _)| *replica == node)
+        {
             let server = plan.products.sql.get(&resource);
             if let Some((primary, server)) = self.primaries.get(&resource).zip(server) {
                 let key = (Some(*primary), Slot::Session, Subject::Resource(resource));

@@ -22,10 +22,15 @@ use crate::story::subjects::Subject;
 /// How long the call of a health check may add to its interval.
 const CALL_TIME: Duration = Duration::from_secs(6);
 
+#[derive(Debug)]
+struct Online {
+    node: NodeId,
+    healthy_since: Timestamp,
+}
+
 #[derive(Debug, Default)]
 pub(super) struct Resources {
-    /// The node of each online resource, and since when it has been considered healthy.
-    online: BTreeMap<ResourceId, (NodeId, Timestamp)>,
+    online: BTreeMap<ResourceId, Online>,
     /// The faults that last until they are healed, with their resources.
     lasting: BTreeMap<FaultId, (ResourceId, Fault)>,
 }
@@ -44,13 +49,13 @@ impl Resources {
                 if fault.outlasts_restarts() {
                     self.lasting.insert(id, (resource, fault));
                 }
-                if let Some(&(node, _)) = self.online.get(&resource) {
+                if let Some(&Online { node, .. }) = self.online.get(&resource) {
                     await_check(timers, node, resource, fault);
                 }
             }
             WorldEvent::Healed(id) => {
                 if let Some((resource, _)) = self.lasting.remove(&id)
-                    && let Some(&(node, _)) = self.online.get(&resource)
+                    && let Some(&Online { node, .. }) = self.online.get(&resource)
                 {
                     timers.end(key(node, Slot::Check, resource), Early);
                 }
@@ -58,7 +63,7 @@ impl Resources {
             WorldEvent::PowerOff(node)
             | WorldEvent::BugCheck(node, _)
             | WorldEvent::ServiceKilled(node)
-            | WorldEvent::ServiceEnded(node, _) => self.online.retain(|_, it| it.0 != node),
+            | WorldEvent::ServiceEnded(node, _) => self.online.retain(|_, it| it.node != node),
             WorldEvent::Asked(_, AdminCommand::OnlineResource { resource }) => {
                 let retry = (Slot::Restart, Subject::Resource(resource));
                 timers.end_all(Early, |key| (key.1, key.2) == retry);
@@ -109,15 +114,21 @@ impl Resources {
         for slot in [Slot::Check, Slot::Pending, Slot::Restart] {
             timers.end(own(slot), Early);
         }
-        if self.online.get(&resource).is_some_and(|it| it.0 == node) {
+        if self.online.get(&resource).is_some_and(|it| it.node == node) {
             self.online.remove(&resource);
         }
         match to {
             ResourceState::OnlinePending => timers.begin(own(Slot::Pending), reasons::ONLINE),
             ResourceState::OfflinePending => timers.begin(own(Slot::Pending), reasons::OFFLINE),
             ResourceState::Online => {
-                self.online.insert(resource, (node, timers.now));
-                for (_, fault) in self.lasting.values().filter(|it| it.0 == resource) {
+                self.online.insert(
+                    resource,
+                    Online {
+                        node,
+                        healthy_since: timers.now,
+                    },
+                );
+                for (_, fault) in self.lasting.values().filter(|(of, _)| *of == resource) {
                     await_check(timers, node, resource, *fault);
                 }
             }
@@ -147,8 +158,8 @@ impl Resources {
             None => reasons::CALL,
         };
         timers.add(subject, reason, Expired, waited);
-        let is_stuck = |it: &(ResourceId, Fault)| {
-            it.0 == resource && matches!(it.1, Fault::Resource(_, Behaviour::Stuck, _))
+        let is_stuck = |(of, fault): &(ResourceId, Fault)| {
+            *of == resource && matches!(fault, Fault::Resource(_, Behaviour::Stuck, _))
         };
         let watchdog = of_service(node, Slot::Watchdog);
         if self.lasting.values().any(is_stuck)
@@ -165,7 +176,11 @@ impl Resources {
             return;
         };
         let aimed = timers.cancel(key(node, Slot::Check, resource));
-        let Some((_, since)) = self.online.get_mut(&resource).filter(|it| it.0 == node) else {
+        let Some(Online {
+            healthy_since: since,
+            ..
+        }) = self.online.get_mut(&resource).filter(|it| it.node == node)
+        else {
             return;
         };
         let healthy = std::mem::replace(since, timers.now);

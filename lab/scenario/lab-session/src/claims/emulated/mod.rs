@@ -133,8 +133,7 @@ impl Inspector<'_> {
         let names = &self.session.world().plan.names;
         let mut notices = self.session.world().log.notices(since);
         let logged = notices.any(|(_, by, notice)| {
-            asked.contains(by)
-                && contains(&words::notice_text(notice, names), wanted)
+            asked.contains(by) && contains(&words::notice_text(notice, names), wanted)
         });
         if logged {
             return Ok(());
