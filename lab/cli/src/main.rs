@@ -2,9 +2,10 @@
 //! an exit code. Every command is a module of its own; start with the module `run`.
 //!
 //! `terminal::output::files` writes every output, and spares the user's files. `cargo play` lacks
-//! the commands in `suite` and `running`, and Windows those in `real`, which need Linux (decision
-//! 0090).
+//! the commands in `analysis`, `suite` and `running`, and Windows those in `real`, which need Linux
+//! (decision 0090).
 
+#[cfg(feature = "suite")]
 mod analysis;
 mod arguments;
 mod check;
@@ -33,6 +34,7 @@ use std::process::ExitCode;
 
 use clap::{ArgAction, CommandFactory, FromArgMatches, Parser, Subcommand};
 
+#[cfg(feature = "suite")]
 use analysis::{audit, import, why};
 use arguments::spellings;
 use help::{completion, examples, manual, mistyped};
@@ -76,8 +78,11 @@ enum Command {
     New(new::New),
     Open(open::Open),
     Lessons(lessons::Lessons),
+    #[cfg(feature = "suite")]
     Import(import::Import),
+    #[cfg(feature = "suite")]
     Audit(audit::Audit),
+    #[cfg(feature = "suite")]
     Why(why::Why),
     Swarm(swarm::Swarm),
     Replay(replay::Replay),
@@ -145,8 +150,11 @@ fn run() -> Exit {
         Command::New(command) => command.run(),
         Command::Open(command) => command.run(),
         Command::Lessons(command) => command.run(),
+        #[cfg(feature = "suite")]
         Command::Import(command) => command.run(),
+        #[cfg(feature = "suite")]
         Command::Audit(command) => command.run(),
+        #[cfg(feature = "suite")]
         Command::Why(command) => command.run(),
         Command::Swarm(command) => command.run(),
         Command::Replay(command) => command.run(),
@@ -176,13 +184,13 @@ impl Command {
     fn end_on_interrupt(&self) {
         let ends = match self {
             Self::Run(_)
-            | Self::Audit(_)
-            | Self::Why(_)
             | Self::Open(_)
             | Self::Lessons(_)
             | Self::Swarm(_)
             | Self::Replay(_)
             | Self::Shrink(_) => true,
+            #[cfg(feature = "suite")]
+            Self::Audit(_) | Self::Why(_) => true,
             #[cfg(feature = "suite")]
             Self::Suite(command) => command.ends_on_interrupt(),
             #[cfg(live)]

@@ -93,12 +93,14 @@ struct Data<'c> {
     /// The questions of the lessons; empty if the page offers no labs.
     questions: BTreeMap<String, Vec<Question>>,
     /// The script that `import --commands` prints, for users who only have the page.
+    #[cfg(feature = "analysis")]
     collector: &'static str,
     /// What the start screen offers besides `labs`, if there are any.
     offers: Option<Offers>,
     /// The names of Windows' errors, by number.
     errors: BTreeMap<u32, &'static str>,
     /// The meaning of each event, with its usual causes and what to check.
+    #[cfg(feature = "analysis")]
     events: BTreeMap<u16, (&'static str, Option<[&'static str; 2]>)>,
 }
 
@@ -163,7 +165,9 @@ pub fn page(contents: &Contents<'_>) -> serde_json::Result<String> {
     let data = serde_json::to_string(&Data {
         contents,
         questions,
+        #[cfg(feature = "analysis")]
         collector: import::COLLECTOR,
+        #[cfg(feature = "analysis")]
         events: (1..=u16::MAX)
             .take_while(|_| contents.live || contents.api || contents.inside.is_some())
             .filter_map(|id| logs::Event::numbered(id).next())

@@ -15,12 +15,15 @@ mod cmdlets;
 mod copy;
 pub mod course;
 mod disks;
+#[cfg(feature = "analysis")]
 mod dropped;
 mod highlights;
 mod history;
 pub mod html;
+#[cfg(feature = "analysis")]
 pub mod incidents;
 mod length;
+#[cfg(feature = "analysis")]
 pub mod listing;
 pub mod live;
 mod logged;
@@ -99,6 +102,7 @@ impl Route {
                 self.read(request)
                     .and_then(|it| builder::Request::apply(&it)),
             ),
+            #[cfg(feature = "analysis")]
             Self::Audit => json(
                 self.read(request)
                     .and_then(|it| listing::Request::audit(&it)),
@@ -107,11 +111,17 @@ impl Route {
                 self.read(request)
                     .and_then(|it| manager::Request::answer(it, is_awaited)),
             ),
+            #[cfg(feature = "analysis")]
             Self::Open => json(self.read(request).and_then(dropped::Request::open)),
+            #[cfg(feature = "analysis")]
             Self::Why => json(
                 self.read(request)
                     .and_then(|it| incidents::Request::explain(&it)),
             ),
+            #[cfg(not(feature = "analysis"))]
+            Self::Audit | Self::Why | Self::Open => json(Err::<(), _>(
+                "this build opens no files; `cargo build --release` makes the whole program".into(),
+            )),
         }
     }
 

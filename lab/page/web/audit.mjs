@@ -48,7 +48,7 @@ export function AuditForm() {
     <p>Run this in PowerShell on a node and paste what it prints, or drop files with such output on the page.
       ${data.api ? " Only the looksalive on this computer reads it." : " It is read inside this page, and nothing is sent anywhere."}</p>
     <${Shell} title="On a node" text=${COMMANDS} />
-    <p>More exact is the file that this read-only script writes: <${Download} text=${data.collector} file="collect.ps1" /></p>
+    ${data.collector && html`<p>More exact is the file that this read-only script writes: <${Download} text=${data.collector} file="collect.ps1" /></p>`}
     <textarea name="pasted" rows="10" wrap="off" aria-label="Output of PowerShell" />
     <div class="options"><input name="files" type="file" multiple aria-label="Files with listings" />
       <select name="generation" aria-label="Release"><option value="">Release as listed</option>

@@ -39,7 +39,7 @@ const pane = (title, shown, all, tools, content) => html`<section id="list" aria
 
 /** @param {LoggedEvent} event */
 function explain({ id, text }) {
-  const [meaning, advice] = data.events[id] ?? [];
+  const [meaning, advice] = data.events?.[id] ?? [];
   openDialog(`Event ${id}`, html`<pre>${text}</pre>${meaning && html`<p>${meaning}.</p>`}
     ${advice && html`<p><b>Usual causes: </b>${advice[0]}.</p><p><b>Check: </b>${advice[1]}.</p>`}`);
 }

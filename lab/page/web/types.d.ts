@@ -21,11 +21,11 @@ export interface PageData {
   teach: boolean;
   api: boolean;
   live: boolean;
-  collector: string;
+  collector?: string;
   ticket: boolean;
   offers?: { tickets: Card[]; demos: Card[]; listing: string; log: string };
   errors: Record<number, string>;
-  events: Record<number, [meaning: string, advice?: [causes: string, checks: string]]>;
+  events?: Record<number, [meaning: string, advice?: [causes: string, checks: string]]>;
   questions: ByName<{ line: number; text: string; released?: [number, string[]] }[]>;
 }
 

@@ -57,7 +57,7 @@ pub use notice::{
 };
 pub use outbox::Outbox;
 pub use placement::{Placement, PlacementRule};
-pub use plural::counted;
+pub use plural::{counted, some_of};
 pub use regroup::RegroupStage;
 pub use rng::{Rng, split_mix};
 pub use shared_map::SharedMap;

@@ -1,12 +1,10 @@
 //! Notes on the ways in which an imported lab differs from the real cluster.
 
+pub use base::some_of;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use serde::Serialize;
-
-/// The number of names that a sentence lists before it counts the rest.
-const NAMES_SHOWN: usize = 4;
 
 /// The way in which a note limits the verdict of an audit of the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -52,17 +50,6 @@ impl fmt::Display for Note {
             [] => f.write_str(&self.text),
             about => write!(f, "{}: {}", self.text, some_of(about)),
         }
-    }
-}
-
-/// Joins the first few names with commas, and counts the rest.
-#[must_use]
-pub fn some_of(names: &[String]) -> String {
-    match names.split_at_checked(NAMES_SHOWN) {
-        Some((shown, rest)) if rest.len() > 1 => {
-            format!("{} and {} more", shown.join(", "), rest.len())
-        }
-        _ => names.join(", "),
     }
 }
 

@@ -301,7 +301,6 @@ fn a_question_is_a_clause() {
     }
 }
 
-#[cfg(feature = "zip")]
 #[test]
 fn half_a_zip_is_to_be_copied_again() {
     let half = std::io::Cursor::new([&b"PK\x03\x04"[..], &[0; 100]].concat());

@@ -8,12 +8,10 @@
 //! (`names`). Nothing here draws a conclusion; the crate `why` does.
 
 mod align;
-#[cfg(feature = "binary")]
 mod archive;
 mod background;
 mod catalogue;
 mod databases;
-#[cfg(feature = "binary")]
 mod evtx;
 mod fact;
 mod forced;

@@ -233,22 +233,6 @@ impl Reader {
     }
 }
 
-#[cfg(not(feature = "binary"))]
-impl Reader {
-    const LACKS: &str =
-        "this build reads only text; `cargo build --release` makes the whole program";
-
-    fn read_zip(&mut self, name: &str, _: impl Read + Seek) -> io::Result<()> {
-        self.skip(name, Self::LACKS);
-        Ok(())
-    }
-
-    fn read_evtx(&mut self, name: &str, _: &mut dyn Read) -> io::Result<()> {
-        self.skip(name, Self::LACKS);
-        Ok(())
-    }
-}
-
 /// Returns whether a file that begins with these bytes is a log or a list of events: it is an
 /// `.evtx` file, or most of its text has the form of rows.
 #[must_use]

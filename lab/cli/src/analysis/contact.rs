@@ -1,13 +1,9 @@
 //! What one command has gathered from a real cluster. It is saved as one zip, the *bundle*, from
 //! which `audit` and `why` give the same result again.
 
-#[cfg(feature = "suite")]
 mod bundle;
 mod collect;
-#[cfg(feature = "suite")]
 mod health;
-#[cfg(not(feature = "suite"))]
-mod no_bundle;
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -22,12 +18,8 @@ use crate::terminal::exit::Exit;
 use crate::terminal::output;
 use crate::terminal::output::files::Folder;
 
-#[cfg(not(feature = "suite"))]
-use self::no_bundle as bundle;
-
 pub(crate) use bundle::Bundle;
 pub(crate) use collect::windows_cluster;
-#[cfg(feature = "suite")]
 pub(crate) use health::Collecting;
 
 /// The version of the bundle's format.

@@ -3,11 +3,15 @@
 
 use std::path::{Path, PathBuf};
 
+#[cfg(feature = "suite")]
 use anyhow::{Context, anyhow};
 use clap::Args;
+#[cfg(feature = "suite")]
 use lab_file::{May, RealCluster};
+#[cfg(feature = "suite")]
 use remote_sessions::Finding;
 
+#[cfg(feature = "suite")]
 use crate::terminal::output;
 
 /// A real cluster as the user has named it.
@@ -29,7 +33,10 @@ impl ClusterName {
             false => Self::File(subject.to_owned()),
         }
     }
+}
 
+#[cfg(feature = "suite")]
+impl ClusterName {
     /// Returns the cluster of a command that names none: on Windows, that of this node.
     pub(crate) fn by_default() -> Option<Self> {
         platform::IS_WINDOWS.then_some(Self::ThisNode)

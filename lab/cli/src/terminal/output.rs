@@ -104,6 +104,7 @@ pub(crate) fn colour() -> bool {
 }
 
 /// Returns the columns of the terminal on standard output; without one, `COLUMNS` or 100.
+#[cfg(feature = "suite")]
 pub(crate) fn width() -> usize {
     let own = terminal_size_of(io::stdout()).map(|(Width(columns), _)| columns);
     own.or_else(|| std::env::var("COLUMNS").ok()?.parse().ok())

@@ -27,6 +27,7 @@ pub(crate) fn during<T>(task: &'static str, work: impl FnOnce() -> T) -> T {
 
 /// Runs `work` like [`during`]. It gets a callback, to which it reports its current task, how many
 /// items are done, and how many there are.
+#[cfg(feature = "suite")]
 pub(crate) fn with_progress<T>(
     task: &'static str,
     work: impl FnOnce(::audit::Progress<'_>) -> T,

@@ -50,12 +50,6 @@ pub fn unzip(name: &str, mut file: impl Read + Seek) -> Result<Option<Vec<Input>
     Ok(Some(listings).filter(|it| !it.is_empty()))
 }
 
-#[cfg(not(feature = "zip"))]
-fn unpack(_: &str, _: impl Read + Seek) -> std::io::Result<Vec<Input>> {
-    Err(std::io::Error::other("this build has no zips"))
-}
-
-#[cfg(feature = "zip")]
 fn unpack(name: &str, file: impl Read + Seek) -> std::io::Result<Vec<Input>> {
     use crate::INPUT_BYTES_MAX;
     const FILES_MAX: usize = 1_000;

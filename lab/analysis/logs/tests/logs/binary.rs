@@ -1,7 +1,5 @@
 //! Zip archives and `.evtx` files.
 
-#![cfg(feature = "binary")]
-
 use std::io::{Cursor, Write};
 
 use super::{REMOVED, lines, read};

@@ -15,6 +15,7 @@ use std::sync::{Mutex, PoisonError};
 use anyhow::{Context, ensure};
 use tempfile::NamedTempFile;
 
+#[cfg(feature = "suite")]
 pub(crate) use self::earlier::has_earlier_files;
 use self::earlier::set_aside;
 use super::origin::{self, Checksum, Identity};
@@ -196,6 +197,7 @@ impl Folder<'_> {
     }
 
     /// Writes all of a file that has no secrets, as evidence.
+    #[cfg(feature = "suite")]
     pub(crate) fn copy(self, name: &str, from: impl Read + Seek) -> anyhow::Result<PathBuf> {
         let path = self.0.join(name);
         copy(&path, in_folder(name), from)?;
@@ -204,6 +206,7 @@ impl Folder<'_> {
 
     /// Opens evidence that grows while the command runs. It continues an earlier file of ours, so
     /// [`Folder::clear`] before for an empty one.
+    #[cfg(feature = "suite")]
     pub(crate) fn append(self, name: &str) -> anyhow::Result<File> {
         self.create()?;
         let path = self.0.join(name);
@@ -334,6 +337,7 @@ fn open_stream(path: &Path) -> anyhow::Result<File> {
     Ok(file)
 }
 
+#[cfg(feature = "suite")]
 fn begin_stream(path: &Path, kind: Kind, replaces: Replaces) -> anyhow::Result<File> {
     if matches!(Place::of(path)?, Place::Stream) {
         return open_stream(path);

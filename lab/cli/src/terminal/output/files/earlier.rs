@@ -26,7 +26,7 @@ pub(super) fn set_aside(paths: &[PathBuf]) -> anyhow::Result<()> {
     };
     let earlier = folder.join(EARLIER);
     let names = Vec::from_iter(paths.iter().map(|it| name_of(it)));
-    let listed = import::some_of(&names);
+    let listed = base::some_of(&names);
     let because = || format!("cannot move {listed} to {}", earlier.display());
     let place = place_for(&names, &earlier).with_context(because)?;
     for (path, name) in paths.iter().zip(&names) {
@@ -37,6 +37,7 @@ pub(super) fn set_aside(paths: &[PathBuf]) -> anyhow::Result<()> {
 }
 
 /// Returns whether a folder has files that were set aside.
+#[cfg(feature = "suite")]
 pub(crate) fn has_earlier_files(folder: &Path) -> bool {
     let is_timed = |name: &str| chrono::NaiveDateTime::parse_and_remainder(name, TIME).is_ok();
     folder_of(folder).ends_with(EARLIER) && is_timed(&name_of(folder))
