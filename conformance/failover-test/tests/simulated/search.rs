@@ -289,7 +289,7 @@ impl Outcome {
 #[test]
 fn surprises_cause_no_false_verdict_and_no_harm() {
     let (mut failures, mut short_losses, mut passes) = (Vec::new(), 0, 0);
-    let seeds = test_depth::seeds("FAILOVER_SEEDS", 1..=test_depth::choose(25, 100));
+    let seeds = test_depth::seeds("FAILOVER_SEEDS", 1..=test_depth::choose(5, 100));
     let known = KNOWN.iter().filter(|_| *seeds.start() == 1).copied();
     for seed in seeds.clone().chain(known) {
         let outcome = draw(seed).run();

@@ -195,7 +195,7 @@ fn damaged_listings_give_a_lab_or_a_message_about_the_input() {
         "0", "\t",
     ];
     let mut rng = base::Rng::new(1, 0);
-    for _ in 0..1_500 {
+    for _ in 0..test_depth::choose(100, 1_500) {
         let mut bytes = listing.to_vec();
         for _ in 0..rng.between(1, 3) {
             let at = usize::try_from(rng.below(bytes.len() as u64 - 8)).unwrap();
@@ -325,13 +325,16 @@ fn input_that_would_fill_the_memory_is_refused_by_its_limit() {
     let (values, long) = ("more than 5000000 values", "x".repeat(500_000));
     let repeated = "<Ref RefId=\"1\"/>".repeat(700);
     let object = format!("<Obj RefId=\"1\"><MS><S N=\"{long}\"/></MS></Obj>");
-    for (text, limit) in [
-        (format!("[{{\"a\":[{}1]}}]", "1,".repeat(5_000_000)), values),
-        (format!("<Objs>{object}{repeated}</Objs>"), values),
-        (format!("Name,{long}\n{}", "a,b\n".repeat(700)), values),
-        (format!("{}\n", long.repeat(3)), "more than 1 MiB"),
-        ("{\"looksalive\":6}".repeat(60_000), "1000000 objects"),
-    ] {
+    for (text, limit) in test_depth::sample(
+        3,
+        [
+            (format!("[{{\"a\":[{}1]}}]", "1,".repeat(5_000_000)), values),
+            (format!("<Objs>{object}{repeated}</Objs>"), values),
+            (format!("Name,{long}\n{}", "a,b\n".repeat(700)), values),
+            (format!("{}\n", long.repeat(3)), "more than 1 MiB"),
+            ("{\"looksalive\":6}".repeat(60_000), "1000000 objects"),
+        ],
+    ) {
         let problem = lab_of(&[text.into()]).unwrap_err();
         assert!(problem.message.contains(limit), "{problem}");
     }

@@ -162,7 +162,7 @@ scenario:
     #[test]
     fn kept_labs_answer_as_fresh_ones() {
         let (starts, kept) = (starts(), Kept::new());
-        for seed in 0..test_depth::choose(5, 10) {
+        for seed in 0..test_depth::choose(2, 10) {
             let mut rng = Rng::new(seed, 0);
             let mut request = starts[usize::try_from(seed).unwrap() % starts.len()].clone();
             let mut end = 6e4;

@@ -78,7 +78,7 @@ fn assert_runs(lab: &Value) {
 
 #[test]
 fn drawn_clicks_from_an_empty_lab_give_a_cluster_that_runs() {
-    for seed in 0..12 {
+    for seed in 0..test_depth::choose(2, 12) {
         let mut rng = base::Rng::new(seed, 0);
         let mut edited = edit(&Value::Null, &json!({ "do": "add-node" }));
         for _ in 0..20 {
@@ -98,7 +98,7 @@ fn drawn_clicks_from_an_empty_lab_give_a_cluster_that_runs() {
 
 #[test]
 fn anything_can_be_added_to_a_lesson_and_no_change_leaves_it_invalid() {
-    for lab in [2, 8, 10].map(|it| Value::from(page::course::LESSONS[it])) {
+    for lab in test_depth::sample(3, [2, 8, 10]).map(|it| Value::from(page::course::LESSONS[it])) {
         for change in offered(&edit(&lab, &Value::Null)) {
             let edited = edit(&lab, &change);
             let adds = change["do"].as_str().unwrap().starts_with("add-");

@@ -25,7 +25,8 @@ fn the_copy_of_each_shipped_lab_ends_in_the_same_state() {
     let labs = shipped::labs(&shipped::FILES)
         .into_iter()
         .chain(course::labs());
-    let differences = Vec::from_iter(labs.filter_map(|it| difference(&it.text)));
+    let differences =
+        Vec::from_iter(test_depth::sample(12, labs).filter_map(|it| difference(&it.text)));
     assert!(differences.is_empty(), "{differences:#?}");
 }
 

@@ -9,9 +9,8 @@ use page::shipped::{TICKETS, labs};
 #[test]
 fn each_ticket_fails_as_it_is_and_passes_with_its_repair_whichever_node_is_broken() {
     assert_eq!(labs(&TICKETS).len(), 13);
-    for (lab, seed) in labs(&TICKETS)
-        .iter()
-        .flat_map(|it| [1, 2, 3].map(|seed| (it, seed)))
+    for (lab, seed) in
+        test_depth::sample(4, &labs(&TICKETS)).flat_map(|it| [1, 2, 3].map(|seed| (it, seed)))
     {
         assert!(
             grade(&lab.text, seed, Vec::new())

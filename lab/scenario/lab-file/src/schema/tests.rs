@@ -64,7 +64,10 @@ fn the_committed_schema_is_the_generated_one() {
 #[test]
 fn good_labs_are_valid() {
     let validator = validator();
-    for (name, text) in [files("topologies"), files("fixtures/labs/good")].concat() {
+    for (name, text) in test_depth::sample(
+        8,
+        [files("topologies"), files("fixtures/labs/good")].concat(),
+    ) {
         let problems = problems(&validator, &name, &text);
         assert!(problems.is_empty(), "{name}: {problems:#?}");
     }

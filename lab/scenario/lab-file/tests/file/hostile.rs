@@ -22,7 +22,7 @@ fn broken(bytes: &[u8]) -> Rule {
 
 #[test]
 fn ten_megabytes_of_open_brackets_are_too_deep() {
-    for bracket in ["[", "{", "- ", "? ", "[{", "a: [", "!a [", "&a ["] {
+    for bracket in test_depth::sample(8, ["[", "{", "- ", "? ", "[{", "a: [", "!a [", "&a ["]) {
         let text = bracket.repeat(10 * 1024 * 1024 / bracket.len());
         let rule = broken(text.as_bytes());
         let expected = [Rule::TooDeep, Rule::Syntax, Rule::YamlTag];

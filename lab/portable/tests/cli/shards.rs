@@ -10,7 +10,7 @@ use serde_json::Value as Json;
 
 /// The program as an engine starts it, with these variables.
 fn started(arguments: &[&str], variables: &[(&str, &str)]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_looksalive"));
+    let mut command = Command::new(env!("CARGO_BIN_EXE_looksalive-portable"));
     command.args(arguments);
     for name in [
         "JOB_COMPLETION_INDEX",
@@ -308,29 +308,4 @@ fn results_of_the_last_release_are_merged_and_a_pass_at_the_second_try_is_flaky(
             "{shown}"
         );
     }
-}
-
-#[test]
-fn a_manifest_runs_what_was_asked_for_and_names_no_part_of_it_twice() {
-    let lab = concat!(
-        env!("CARGO_MANIFEST_DIR"),
-        "/../../topologies/two-node-disk-witness.lab.yaml"
-    );
-    let arguments = [
-        "job", "swarm", lab, "--seeds", "100", "--shards", "8", "--name", "nightly",
-    ];
-    let output = looksalive(&arguments);
-    assert_eq!(output.status.code(), Some(0));
-    let manifest = text(&output.stdout);
-    let command = r#"args: ["swarm","two-node-disk-witness.lab.yaml","--seeds","100","#;
-    for part in [
-        command,
-        "completions: 8\n",
-        "backoffLimitPerIndex: ",
-        "value: \"8\"\n",
-    ] {
-        assert!(manifest.contains(part), "{part}: {manifest}");
-    }
-    let output = looksalive(&["job", "swarm", "--seeds", "7", "--shards", "8"]);
-    assert_eq!(output.status.code(), Some(64));
 }

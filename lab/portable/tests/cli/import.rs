@@ -9,7 +9,7 @@ fn import(text: &str, arguments: &[&str]) -> Output {
 }
 
 fn with_input(name: &str, text: &str, arguments: &[&str]) -> Output {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_looksalive"));
+    let mut command = Command::new(env!("CARGO_BIN_EXE_looksalive-portable"));
     command.arg(name).args(arguments);
     command
         .stdin(Stdio::piped())
@@ -31,7 +31,7 @@ fn run(lab: &str) -> Output {
     let folder = tempfile::tempdir().expect("there is room");
     let file = folder.path().join("real.lab.yaml");
     fs::write(&file, lab).unwrap();
-    let mut command = Command::new(env!("CARGO_BIN_EXE_looksalive"));
+    let mut command = Command::new(env!("CARGO_BIN_EXE_looksalive-portable"));
     command
         .arg("run")
         .arg(file)

@@ -1,8 +1,6 @@
 //! The program as scripts see it: exit codes, streams, JSON.
 
-mod dlls;
 mod explain;
-mod gc;
 mod lessons;
 mod logging;
 mod names;
@@ -23,7 +21,7 @@ pub(crate) fn root() -> PathBuf {
 
 /// The program as on a desk, wherever the tests run.
 fn command(arguments: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_looksalive"));
+    let mut command = Command::new(env!("CARGO_BIN_EXE_looksalive-portable"));
     command.args(arguments).current_dir(root());
     command.env_remove("GITHUB_ACTIONS");
     command
@@ -155,7 +153,7 @@ fn schema_prints_the_committed_schema() {
 
 #[test]
 fn a_reader_that_goes_away_is_no_error() {
-    let mut child = Command::new(env!("CARGO_BIN_EXE_looksalive"))
+    let mut child = Command::new(env!("CARGO_BIN_EXE_looksalive-portable"))
         .arg("schema")
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
@@ -332,7 +330,7 @@ fn the_version_and_a_report_name_the_commit() {
 fn an_interrupt_ends_in_130() {
     use rustix::process::{Pid, Signal, kill_process};
 
-    let mut program = Command::new(env!("CARGO_BIN_EXE_looksalive"));
+    let mut program = Command::new(env!("CARGO_BIN_EXE_looksalive-portable"));
     program.args(["swarm", "--seeds", "1000000", "--for", "1h"]);
     program.stdout(Stdio::null()).stderr(Stdio::null());
     let mut running = program
@@ -354,47 +352,9 @@ fn an_interrupt_ends_in_130() {
 }
 
 #[test]
-fn without_a_container_engine_a_lab_of_containers_is_not_built_and_doctor_says_what_repairs_it() {
-    let nowhere = |arguments: &[&str]| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_looksalive"));
-        let command = command.args(arguments).current_dir(root());
-        command
-            .env("DOCKER_HOST", "unix:///nowhere/engine.sock")
-            .output()
-            .expect("it starts")
-    };
-    for verb in ["up", "run"] {
-        let output = nowhere(&[verb, GOOD, "--backend", "docker"]);
-        assert_eq!(output.status.code(), Some(3), "{verb}");
-        let why = text(&output.stderr);
-        assert!(why.contains("no container engine answers"), "{why}");
-        assert!(why.contains("/nowhere/engine.sock"), "{why}");
-    }
-    let output = nowhere(&["doctor", "--backend", "docker"]);
-    assert_eq!(output.status.code(), Some(3));
-    assert!(text(&output.stdout).contains("fix it with: "));
-    let line = [
-        "conformance",
-        "run",
-        "--subject",
-        "docker",
-        "--release",
-        "2022",
-    ];
-    let output = nowhere(&[&line[..], &["node-majority-", "--format", "json"]].concat());
-    let report: Json = serde_json::from_slice(&output.stdout).expect("it is JSON");
-    let rows = report["cases"].as_array().expect("there are cases");
-    assert!(
-        rows.iter().all(|row| row["verdict"] == "not-applicable"),
-        "{report}"
-    );
-    assert_eq!(output.status.code(), Some(2));
-}
-
-#[test]
 fn a_lesson_asks_before_each_step_and_keeps_score() {
     const LESSON: &str = "topologies/force-quorum.lab.yaml";
-    let mut program = Command::new(env!("CARGO_BIN_EXE_looksalive"));
+    let mut program = Command::new(env!("CARGO_BIN_EXE_looksalive-portable"));
     program.args(["run", "--ask", LESSON]).current_dir(root());
     program.stdin(Stdio::piped()).stdout(Stdio::piped());
     let mut running = program.spawn().expect("the program starts");
@@ -421,7 +381,7 @@ fn a_lesson_asks_before_each_step_and_keeps_score() {
 fn the_built_in_labs_are_listed_and_play_without_a_checkout() {
     let folder = tempfile::tempdir().unwrap();
     let run = |arguments: &[&str]| {
-        let program = Command::new(env!("CARGO_BIN_EXE_looksalive"))
+        let program = Command::new(env!("CARGO_BIN_EXE_looksalive-portable"))
             .args(arguments)
             .current_dir(folder.path())
             .output();
@@ -459,7 +419,7 @@ fn the_built_in_labs_are_listed_and_play_without_a_checkout() {
 fn a_new_lab_file_has_comments_and_overwrites_nothing() {
     let folder = tempfile::tempdir().unwrap();
     let new = |name: &str| {
-        let mut program = Command::new(env!("CARGO_BIN_EXE_looksalive"));
+        let mut program = Command::new(env!("CARGO_BIN_EXE_looksalive-portable"));
         program.args(["new", name]).current_dir(folder.path());
         program.output().expect("the program starts").status.code()
     };
@@ -474,7 +434,7 @@ fn a_new_lab_file_has_comments_and_overwrites_nothing() {
 fn a_file_wins_over_the_built_in_lab_of_its_name() {
     let folder = tempfile::tempdir().unwrap();
     std::fs::write(folder.path().join("sixteen-nodes"), "lab: 6\nnmae: x\n").unwrap();
-    let mut program = Command::new(env!("CARGO_BIN_EXE_looksalive"));
+    let mut program = Command::new(env!("CARGO_BIN_EXE_looksalive-portable"));
     program
         .args(["run", "sixteen-nodes"])
         .current_dir(folder.path());

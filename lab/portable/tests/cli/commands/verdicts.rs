@@ -125,7 +125,7 @@ fn templates_are_short_and_pass() {
     ] {
         let path = folder.path().join(format!("{name}.lab.yaml"));
         let path = path.to_str().unwrap();
-        let mut new = std::process::Command::new(env!("CARGO_BIN_EXE_looksalive"));
+        let mut new = std::process::Command::new(env!("CARGO_BIN_EXE_looksalive-portable"));
         new.args(["new", name, "--template", name])
             .current_dir(&folder);
         assert!(new.status().unwrap().success());

@@ -1,8 +1,6 @@
 //! The files that Windows' own tools leave: the ZIP of Get-SddcDiagnosticInfo, and validation
 //! reports.
 
-#![cfg(feature = "suite")]
-
 use std::io::{Cursor, Write};
 use std::process::Command;
 
@@ -23,7 +21,7 @@ fn audit(bytes: &[u8]) -> (Option<i32>, String) {
     let folder = tempfile::tempdir().expect("there is room");
     let file = folder.path().join("given");
     std::fs::write(&file, bytes).unwrap();
-    let mut command = Command::new(env!("CARGO_BIN_EXE_looksalive"));
+    let mut command = Command::new(env!("CARGO_BIN_EXE_looksalive-portable"));
     let output = command.arg("audit").arg(file).output().unwrap();
     let printed = [output.stdout, output.stderr].concat();
     (output.status.code(), String::from_utf8(printed).unwrap())

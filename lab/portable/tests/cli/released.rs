@@ -41,19 +41,48 @@ fn assert_fix_changes_nothing(path: &Path) {
     );
 }
 
-/// In the simulator every shipped lab passed, but for those whose clients need real processes.
-fn labs_end_as_they_did(release: &str, count: usize) {
-    let folder = tempfile::tempdir().unwrap();
+/// Each release with the number of its labs, oldest first.
+const RELEASES: [(&str, usize); 8] = [
+    ("7318aced", 28),
+    ("cb1af707", 38),
+    ("a6d804d0", 45),
+    ("85114906", 51),
+    ("8316eec6", 52),
+    ("2b1821de", 70),
+    ("1d8f1182", 78),
+    ("0.3.0", 80),
+];
+
+/// Unpacks the labs of a release, and returns their paths within `folder`.
+fn unpack(release: &str, folder: &Path) -> Vec<String> {
     let archive = root().join(format!("fixtures/released/labs-{release}.tar.gz"));
-    let unpacked = Command::new("tar")
-        .arg("-xvzf")
-        .arg(archive)
-        .current_dir(&folder)
-        .output();
+    let mut tar = Command::new("tar");
+    let unpacked = tar.arg("-xvzf").arg(archive).current_dir(folder).output();
     let names = text(&unpacked.unwrap().stdout);
-    let labs = Vec::from_iter(names.lines().filter(|it| it.ends_with(".lab.yaml")));
-    assert_eq!(labs.len(), count);
-    for lab in test_depth::sample(10, labs) {
+    let labs = names.lines().filter(|it| it.ends_with(".lab.yaml"));
+    labs.map(str::to_owned).collect()
+}
+
+/// Returns whether two files have the same text, also with their includes.
+fn is_same_lab(one: &Path, other: &Path) -> bool {
+    let whole = |path| lab_file::check_path(path).unwrap().lab.unwrap().text;
+    fs::read(one).ok() == fs::read(other).ok() && whole(one) == whole(other)
+}
+
+/// Plays the labs that are new or changed in a release. In the simulator every shipped lab passed,
+/// but for those whose clients need real processes.
+fn labs_end_as_they_did(release: &str) {
+    let place = RELEASES.iter().position(|(it, _)| *it == release).unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    let labs = unpack(release, folder.path());
+    assert_eq!(labs.len(), RELEASES[place].1);
+    let earlier = tempfile::tempdir().unwrap();
+    if let Some((before, _)) = RELEASES[..place].last() {
+        unpack(before, earlier.path());
+    }
+    let is_new = |lab: &&String| !is_same_lab(&folder.path().join(lab), &earlier.path().join(lab));
+    // All are compared first, because `--fix` rewrites included files.
+    for lab in Vec::from_iter(test_depth::sample(10, &labs).filter(is_new)) {
         let path = folder.path().join(lab);
         let report = json(&["run", path.to_str().unwrap(), "--backend", "sim"]);
         let name = lab
@@ -77,42 +106,42 @@ fn labs_end_as_they_did(release: &str, count: usize) {
 
 #[test]
 fn labs_of_7318aced() {
-    labs_end_as_they_did("7318aced", 28);
+    labs_end_as_they_did("7318aced");
 }
 
 #[test]
 fn labs_of_cb1af707() {
-    labs_end_as_they_did("cb1af707", 38);
+    labs_end_as_they_did("cb1af707");
 }
 
 #[test]
 fn labs_of_a6d804d0() {
-    labs_end_as_they_did("a6d804d0", 45);
+    labs_end_as_they_did("a6d804d0");
 }
 
 #[test]
 fn labs_of_85114906() {
-    labs_end_as_they_did("85114906", 51);
+    labs_end_as_they_did("85114906");
 }
 
 #[test]
 fn labs_of_8316eec6() {
-    labs_end_as_they_did("8316eec6", 52);
+    labs_end_as_they_did("8316eec6");
 }
 
 #[test]
 fn labs_of_2b1821de() {
-    labs_end_as_they_did("2b1821de", 70);
+    labs_end_as_they_did("2b1821de");
 }
 
 #[test]
 fn labs_of_1d8f1182() {
-    labs_end_as_they_did("1d8f1182", 78);
+    labs_end_as_they_did("1d8f1182");
 }
 
 #[test]
 fn labs_of_0_3_0() {
-    labs_end_as_they_did("0.3.0", 80);
+    labs_end_as_they_did("0.3.0");
 }
 
 #[test]
