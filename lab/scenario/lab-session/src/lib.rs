@@ -15,6 +15,7 @@ pub mod recovery;
 pub mod session;
 pub mod settling;
 mod target;
+mod unfit;
 
 pub use session::Session;
 pub use settling::Rest;

@@ -1,21 +1,32 @@
 //! A session is a lab with its backend. It executes faults and actions written in the lab file's
 //! syntax, heals faults when they are due, and runs until a condition holds. Both scenarios and
 //! conformance cases drive a session.
+//!
+//! [`Session`] only coordinates, in this file, `act` and `ask`. The other modules do not know it:
+//!
+//! | module | state |
+//! | --- | --- |
+//! | `parser` | the lab file |
+//! | `select` | the run's random numbers, and what they have picked |
+//! | `in_force` | the faults that have not healed |
+//! | `mark` | the owners of the groups before the latest fault |
+//! | `administer` | the nodes that were evicted or forced |
+//! | `tried` | the operations that nobody waits for |
+//!
+//! The rest translate a step with the help of these, or follow a single step.
 
 mod act;
 mod administer;
 mod ask;
 mod create;
 mod describe;
-mod directory;
 mod fault;
-mod hooks;
+mod in_force;
 mod injection;
-mod lookup;
+pub(crate) mod lookup;
 mod mark;
 mod operation;
-mod preconditions;
-mod products;
+mod parser;
 mod property;
 mod random;
 mod repeat;
@@ -25,77 +36,42 @@ mod sides;
 mod tried;
 mod witness;
 
-use std::cell::OnceCell;
-use std::collections::BTreeMap;
 use std::ops::{Deref, DerefMut};
 use std::time::Duration;
 
-pub use act::is_disruptive;
-pub use ask::{Of, Told, page_text};
-use base::{NodeId, NodeSet, RequestId, ResourceId, Rng, Timestamp};
-pub use describe::Inquiry;
-use hooks::Hooks;
-pub use hooks::{SessionCopy, SessionHooks};
-pub use injection::Injection;
-use lab_backend::backend::{Backend, Stop, TouchCursor, Unable};
+use base::{NodeId, NodeSet, ResourceId, Timestamp};
+use lab_backend::backend::{Backend, Stop, Unable};
 use lab_backend::faults;
 use lab_backend::log::Log;
 use lab_backend::observation::{Observation, Observer};
-use lab_file::model::Lab;
-pub use mark::Mark;
-pub use random::{Drawing, Drawn};
-pub use select::groups_of;
-pub(crate) use select::picks_group;
-pub use sides::Cut;
+use lab_environment::Fault;
+use lab_environment::net::Station;
+use lab_environment::script::{Behaviour, Scope};
+use lab_file::model::{self, Action, Expectation, Lab, PartitionShape, RandomFaults, Selector};
+use lab_file::words::Context;
+use top::api::Object;
 use top::restype::Check;
-pub use tried::Tried;
 
 use crate::settling::{Reaction, Rest, Settling};
-use lab_environment::Fault;
-use lab_environment::FaultId;
-use lab_environment::script::{Behaviour, Scope};
+use administer::Administrator;
+use fault::Made;
+use in_force::FaultsInForce;
+use mark::Marker;
+use parser::LabFile;
+use select::{Draws, Picker};
+use tried::Attempts;
 
-/// The id of the random number stream for a scenario's random selectors (`any 2`, `minority`).
-const STREAM: u64 = 0x300;
-
-/// The reason why a step cannot be executed at the moment.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Unfit {
-    /// A selector picks nothing at the moment.
-    #[error("`{0}` picks nothing at the moment")]
-    PicksNothing(String),
-    /// An expectation uses a random selector that no earlier step has drawn.
-    #[error("nothing before has drawn `{0}`, and an expectation draws no nodes of its own")]
-    NotDrawn(String),
-    /// A node would be on both sides of a partition or link.
-    #[error("{0} stands on two sides at the moment")]
-    TwoSides(String),
-    /// There is no live node that an administrator could ask.
-    #[error("no running node of the cluster can be asked")]
-    NobodyToAsk,
-    /// The step needs a machine that has no power.
-    #[error("{0} has no power")]
-    NoPower(String),
-    /// An active member cannot be started again.
-    #[error("the cluster service of {0} is up already")]
-    UpAlready(String),
-    /// The step names an object that does not exist.
-    #[error("there is no {0}")]
-    Unknown(String),
-    /// The step is invalid for the current configuration; the text gives the reason.
-    #[error("{0}")]
-    Unplanned(String),
-    /// The backend has no way to do it.
-    #[error(transparent)]
-    Unable(#[from] Unable),
-}
-
-/// A fault that is in force.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Open {
-    id: FaultId,
-    heals_at: Option<Timestamp>,
-}
+pub use crate::unfit::Unfit;
+pub use ask::{Told, page_text};
+pub use describe::Inquiry;
+pub use injection::Injection;
+pub use lookup::Of;
+pub use mark::Mark;
+pub use operation::is_disruptive;
+pub use random::{Drawing, Drawn};
+pub use select::{Cut, groups_of};
+pub(crate) use select::{Pick, picks_group};
+pub use tried::Tried;
 
 /// A lab with its backend.
 ///
@@ -103,29 +79,48 @@ struct Open {
 /// backends. A session that owns a particular backend dereferences to that type.
 #[derive(Clone, Debug)]
 pub struct Session<W: ?Sized = dyn Backend> {
-    lab: Lab,
-    /// The context for parsing faults and steps that are given as text; built on first use.
-    context: OnceCell<Result<lab_file::words::Context, String>>,
-    rng: Rng,
-    drawn: BTreeMap<select::Draw, NodeSet>,
-    /// What the latest partition or fault of a link has separated.
-    cuts: Vec<Cut>,
-    open: Vec<Open>,
-    mark: Mark,
-    /// No time has passed since `mark` was set.
-    is_mark_current: bool,
-    /// How far [`Mark::moved_from`] has followed the owners of all groups.
-    moved_cursor: TouchCursor,
-    health: BTreeMap<ResourceId, FaultId>,
-    own_disks: BTreeMap<NodeId, FaultId>,
+    file: LabFile,
+    draws: Draws,
+    faults: FaultsInForce,
+    marker: Marker,
+    administrator: Administrator,
+    attempts: Attempts,
     settling: Settling,
-    tried: Vec<Tried>,
-    /// The nodes that could not be cleaned up at their eviction.
-    uncleared: NodeSet,
-    /// The nodes that an administrator has started with ForceQuorum.
-    forced: NodeSet,
     hooks: Hooks,
     world: W,
+}
+
+/// A session whose backend can go to another thread.
+pub type SessionCopy = Box<Session<dyn Backend + Send>>;
+
+/// A backend that a session can own. The functions are given that session.
+pub trait SessionHooks: Backend {
+    /// Returns a copy of the session; `None` if the backend cannot be copied.
+    fn copy(_session: &Session) -> Option<SessionCopy> {
+        None
+    }
+
+    /// Answers the administration requests that a scenario's shell commands have sent. Returns the
+    /// time at which it must be called again even if nothing changes.
+    fn serve(_session: &mut Session) -> Option<Timestamp> {
+        None
+    }
+}
+
+/// The hooks of a backend whose type is no longer known.
+#[derive(Clone, Copy, Debug)]
+struct Hooks {
+    copy: fn(&Session) -> Option<SessionCopy>,
+    serve: fn(&mut Session) -> Option<Timestamp>,
+}
+
+impl Hooks {
+    fn of<W: SessionHooks>() -> Self {
+        Self {
+            copy: W::copy,
+            serve: W::serve,
+        }
+    }
 }
 
 impl<W: Backend> Deref for Session<W> {
@@ -147,23 +142,15 @@ impl<W: SessionHooks> Session<W> {
     #[must_use]
     pub fn on(lab: Lab, world: W, seed: u64) -> Self {
         let mut session = Self {
+            file: LabFile::new(lab),
+            draws: Draws::new(seed),
+            faults: FaultsInForce::default(),
+            marker: Marker::default(),
+            administrator: Administrator::default(),
+            attempts: Attempts::default(),
             settling: Settling::default(),
-            lab,
-            context: OnceCell::new(),
-            world,
-            rng: Rng::new(seed, STREAM),
-            drawn: BTreeMap::new(),
-            cuts: Vec::new(),
-            open: Vec::new(),
-            mark: Mark::default(),
-            is_mark_current: false,
-            moved_cursor: TouchCursor::default(),
-            health: BTreeMap::new(),
-            own_disks: BTreeMap::new(),
             hooks: Hooks::of::<W>(),
-            tried: Vec::new(),
-            uncleared: NodeSet::EMPTY,
-            forced: NodeSet::EMPTY,
+            world,
         };
         session.apply_permanent_impairments();
         session
@@ -179,7 +166,7 @@ impl<W: ?Sized> Session<W> {
     /// Returns the lab.
     #[must_use]
     pub fn lab(&self) -> &Lab {
-        &self.lab
+        &self.file.lab
     }
 
     /// Returns the backend.
@@ -210,7 +197,7 @@ impl Session {
     /// Returns the state of the lab when the latest fault began.
     #[must_use]
     pub fn mark(&self) -> &Mark {
-        &self.mark
+        self.marker.mark()
     }
 
     /// Returns the cluster's pending reaction to the faults and actions so far; `None` once the
@@ -221,10 +208,26 @@ impl Session {
 
     /// Returns when to ask again whether the cluster has reached `rest`; `None` if it has.
     pub fn unsettled_until(&mut self, rest: Rest) -> Option<Timestamp> {
-        let heals_at = self.open.iter().filter_map(|it| it.heals_at).max();
+        let heals_at = self.faults.healing_times().max();
         heals_at
             .filter(|_| rest == Rest::Final)
             .or_else(|| self.settling.until(rest, &self.world))
+    }
+
+    /// Records the owners that `changed` and `unchanged` compare with until the first fault.
+    pub fn mark_start(&mut self) {
+        self.marker.note_start(&mut self.world);
+    }
+
+    /// Returns the nodes that an administrator has started with ForceQuorum.
+    pub fn forced_nodes(&self) -> NodeSet {
+        self.administrator.forced
+    }
+
+    /// Returns the attempted operations that the cluster has not finished.
+    #[must_use]
+    pub fn tried(&self) -> &[Tried] {
+        &self.attempts.open
     }
 
     /// Counts the start of the lab as something that the cluster has to settle after.
@@ -237,24 +240,27 @@ impl Session {
     #[must_use]
     pub fn with_backend<W: SessionHooks>(&self, world: W) -> Session<W> {
         Session {
-            lab: self.lab.clone(),
-            context: OnceCell::new(),
-            rng: self.rng.clone(),
-            drawn: self.drawn.clone(),
-            cuts: self.cuts.clone(),
-            open: self.open.clone(),
-            mark: self.mark.clone(),
-            is_mark_current: self.is_mark_current,
-            moved_cursor: self.moved_cursor,
-            health: self.health.clone(),
-            own_disks: self.own_disks.clone(),
+            file: LabFile::new(self.lab().clone()),
+            draws: self.draws.clone(),
+            faults: self.faults.clone(),
+            marker: self.marker.clone(),
+            administrator: self.administrator,
+            attempts: self.attempts.clone(),
             settling: self.settling.clone(),
-            tried: self.tried.clone(),
-            uncleared: self.uncleared,
-            forced: self.forced,
             hooks: Hooks::of::<W>(),
             world,
         }
+    }
+
+    /// Returns a copy of the session; `None` if its backend cannot be copied.
+    #[must_use]
+    pub fn copy(&self) -> Option<SessionCopy> {
+        (self.hooks.copy)(self)
+    }
+
+    /// Does [`SessionHooks::serve`].
+    pub fn serve_requests(&mut self) -> Option<Timestamp> {
+        (self.hooks.serve)(self)
     }
 
     /// Calls `play` with a copy of the lab; `None` if the backend cannot be copied.
@@ -277,22 +283,25 @@ impl Session {
     /// Removes all entries of the log but the last `count`.
     pub fn shorten_log(&mut self, count: usize) {
         let removed = self.world.state_mut().log.keep_last(count);
-        self.mark.entry = self.mark.entry.saturating_sub(removed);
+        self.marker.note_removed_entries(removed);
     }
 
     /// Runs until an observable change, at most to `limit`, and heals faults when they are due.
     pub fn run_to_change(&mut self, limit: Timestamp) -> Stop {
-        self.is_mark_current = false;
-        let heal_at = self.open.iter().filter_map(|open| open.heals_at).min();
-        let due = heal_at.into_iter().chain(self.tried_deadline()).min();
+        self.marker.note_time_passes();
+        let due = self
+            .faults
+            .healing_times()
+            .chain(self.attempts.deadline(&self.world))
+            .min();
         let until = due.map_or(limit, |at| at.min(limit));
         if self.world.run_to_change(until) == Stop::Time {
             if due.is_none_or(|at| at > limit) {
                 return Stop::Time;
             }
-            self.heal_due();
+            self.faults.heal_due(&mut self.world);
         }
-        self.poll_tried();
+        self.attempts.poll(&mut self.world);
         Stop::Changed
     }
 
@@ -314,6 +323,61 @@ impl Session {
             }
         }
     }
+}
+
+/// Faults.
+impl Session {
+    /// Injects a fault. It heals automatically if the file gives it a duration.
+    ///
+    /// # Errors
+    /// It selects no target at the moment, or the backend cannot inject it; then nothing is broken.
+    pub fn fault(&mut self, fault: &model::Fault) -> Result<(), Unfit> {
+        self.inject(fault).map(drop)
+    }
+
+    /// Injects a fault like [`Self::fault`], and checks whether it has hit its targets.
+    ///
+    /// # Errors
+    /// As [`Self::fault`].
+    pub fn inject(&mut self, fault: &model::Fault) -> Result<Injection, Unfit> {
+        self.settling.before_disturbance(&self.world);
+        self.marker.note_fault(&mut self.world);
+        let effects =
+            fault::translate(&mut self.picker(), &fault.kind, fault.heal_after.is_some())?;
+        let mut injection = Injection::before(&fault.kind, &effects, &self.world);
+        let is_repair = effects.iter().any(Made::is_repair);
+        self.faults
+            .inject(&mut self.world, effects, fault.heal_after)?;
+        if is_repair {
+            self.settling.note_repair(&self.world);
+        }
+        injection.check(&self.world);
+        Ok(injection)
+    }
+
+    /// Undoes every fault still in force.
+    pub fn heal(&mut self) {
+        self.faults.heal_all(&mut self.world);
+    }
+
+    /// Begins a `random` step.
+    pub fn begin_drawing(&mut self, random: &RandomFaults) -> Drawing {
+        Drawing::begin(random, self.world.now(), &mut self.draws.rng)
+    }
+
+    /// Draws the next fault, which begins now; `None` if nothing can be broken at the moment.
+    pub fn draw_fault(&mut self, random: &RandomFaults, drawing: &mut Drawing) -> Option<Drawn> {
+        drawing.draw(random, &self.file, &self.world, &mut self.draws.rng)
+    }
+
+    /// Makes a node's local disk fail all writes, or work again.
+    ///
+    /// # Errors
+    /// There is no such node, or the backend has no way to do it.
+    pub fn set_own_disk(&mut self, node: &str, fails: bool) -> Result<(), Unfit> {
+        let node = self.node(node)?;
+        Ok(self.faults.set_own_disk(&mut self.world, node, fails)?)
+    }
 
     /// Forces the results of a resource's two health checks, on every node.
     ///
@@ -329,7 +393,8 @@ impl Session {
             looks_alive,
             is_alive,
         };
-        self.set_behaviour(resource, answers, Scope::ALL)
+        self.faults
+            .set_behaviour(&mut self.world, resource, answers, Scope::ALL)
     }
 
     /// Delays every entry point of a resource by `by`, on every node.
@@ -337,7 +402,8 @@ impl Session {
     /// # Errors
     /// The backend has no way to do it.
     pub fn set_slow(&mut self, resource: ResourceId, by: Duration) -> Result<(), Unable> {
-        self.set_behaviour(resource, Behaviour::Slow(by), Scope::ALL)
+        self.faults
+            .set_behaviour(&mut self.world, resource, Behaviour::Slow(by), Scope::ALL)
     }
 
     /// Makes a resource's Online fail with this error code.
@@ -349,7 +415,8 @@ impl Session {
             node: None,
             entry: Some(base::EntryName::Online),
         };
-        self.set_behaviour(resource, Behaviour::Refusing(code), online)
+        self.faults
+            .set_behaviour(&mut self.world, resource, Behaviour::Refusing(code), online)
     }
 
     /// Removes the object that one health check of a resource tests, until the resource restarts.
@@ -361,48 +428,111 @@ impl Session {
         faults::inject(&mut self.world, id, Fault::Lost(resource, what))
     }
 
-    /// Sets a resource's behaviour, replacing the one that was set before.
-    fn set_behaviour(
-        &mut self,
-        resource: ResourceId,
-        behaviour: Behaviour,
-        scope: Scope,
-    ) -> Result<(), Unable> {
-        if let Some(before) = self.health.remove(&resource) {
-            faults::heal(&mut self.world, before);
-        }
-        let id = faults::next_id(&mut self.world);
-        let fault = Fault::Resource(resource, behaviour, scope);
-        faults::inject(&mut self.world, id, fault)?;
-        self.health.insert(resource, id);
-        Ok(())
-    }
-
-    /// Undoes every fault still in force.
-    pub fn heal(&mut self) {
-        for open in std::mem::take(&mut self.open) {
-            faults::heal(&mut self.world, open.id);
-        }
-        let unnamed = std::mem::take(&mut self.health).into_values();
-        let unnamed = unnamed.chain(std::mem::take(&mut self.own_disks).into_values());
-        for id in unnamed {
-            faults::heal(&mut self.world, id);
+    fn apply_permanent_impairments(&mut self) {
+        for kind in fault::permanent_impairments(self.lab()) {
+            let id = faults::next_id(&mut self.world);
+            // This cannot fail, because the file's names have been validated.
+            for effect in fault::translate(&mut self.picker(), &kind, true).unwrap_or_default() {
+                let _applied = self.faults.apply(&mut self.world, id, effect);
+            }
         }
     }
+}
 
-    /// Returns the reply to an administrator's request; `None` until it has come.
+/// Names, selectors and steps that are given as text.
+impl Session {
+    /// Parses a step with `do`, which may name any object that the cluster currently has.
+    ///
+    /// # Errors
+    /// The text is invalid; the message is ready to print.
+    pub fn parse_action(&self, text: &str) -> Result<Action, String> {
+        self.file.parse(&self.world.plan, text, Context::action)
+    }
+
+    /// Parses a fault, which may name any object that the cluster currently has.
+    ///
+    /// # Errors
+    /// The text is invalid; the message is ready to print.
+    pub fn parse_fault(&self, text: &str) -> Result<model::Fault, String> {
+        self.file.parse(&self.world.plan, text, Context::fault)
+    }
+
+    /// Parses an expectation or a list of them, which may name any current object of the cluster.
+    ///
+    /// # Errors
+    /// The text is invalid; the message is ready to print.
+    pub fn parse_expectations(&self, text: &str) -> Result<Vec<Expectation>, String> {
+        self.file
+            .parse(&self.world.plan, text, Context::expectations)
+    }
+
+    /// Finds a node by its name.
+    ///
+    /// # Errors
+    /// There is none.
+    pub fn node(&self, name: &str) -> Result<NodeId, Unfit> {
+        lookup::node(&self.world.plan, name)
+    }
+
+    /// Resolves `GROUP/RESOURCE`, or a name that only one group has, to a resource.
+    ///
+    /// # Errors
+    /// There is no such resource, or more than one.
+    pub fn resource_at(&self, path: &str) -> Result<ResourceId, Unfit> {
+        lookup::resource_at(&self.world.plan, path)
+    }
+
+    /// Resolves names to the object that requests refer to.
+    ///
+    /// # Errors
+    /// There is no such object.
+    pub fn object(&self, of: &Of) -> Result<Object, Unfit> {
+        lookup::object(&self.world.plan, of)
+    }
+
+    /// Returns the members that a selector picks now, in the order of their numbers.
+    ///
+    /// # Errors
+    /// The selector picks no member.
+    pub fn nodes(&mut self, selector: &Selector) -> Result<Vec<NodeId>, Unfit> {
+        self.picker().nodes(selector, Pick::Anew)
+    }
+
+    /// Like [`Self::nodes`], but a random selector repeats its latest draw.
+    pub(crate) fn expected_nodes(&mut self, selector: &Selector) -> Result<Vec<NodeId>, Unfit> {
+        self.picker().nodes(selector, Pick::Before)
+    }
+
+    /// Returns the machines of each side of a partition.
+    ///
+    /// # Errors
+    /// A side picks nothing at the moment, or a node would be on two sides.
+    pub fn sides(&mut self, selectors: &[Selector]) -> Result<Vec<Vec<Station>>, Unfit> {
+        sides::pick(&mut self.picker(), selectors)
+    }
+
+    /// Returns the cuts of a random partition of this shape.
+    pub fn shaped(&mut self, shape: PartitionShape) -> Result<Vec<Cut>, Unfit> {
+        sides::shaped(&mut self.picker(), shape)
+    }
+
+    /// Returns the faults that repeat the one that was injected last, without random selectors.
     #[must_use]
-    pub fn answer(&self, request: RequestId) -> Option<&top::api::AdminReply> {
-        self.world.asked(request)?.reply.as_ref()
+    pub fn as_injected(&self, fault: &model::Fault) -> Vec<model::Fault> {
+        repeat::as_injected(&self.draws, &self.world.plan.names, fault)
     }
 
-    fn heal_due(&mut self) {
-        let now = self.world.now();
-        let due = |open: &Open| open.heals_at.is_some_and(|at| at <= now);
-        let (due, open) = std::mem::take(&mut self.open).into_iter().partition(due);
-        self.open = open;
-        for open in due {
-            faults::heal(&mut self.world, open.id);
+    /// Replaces the random selectors of an action by their latest draws.
+    pub fn name_drawn_nodes(&self, action: &mut Action) {
+        repeat::name_drawn_nodes(&self.draws, &self.world.plan.names, action);
+    }
+
+    pub(crate) fn picker(&mut self) -> Picker<'_> {
+        Picker {
+            draws: &mut self.draws,
+            file: &self.file,
+            world: &self.world,
+            before_faults: self.marker.current(),
         }
     }
 }

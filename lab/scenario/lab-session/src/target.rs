@@ -11,7 +11,7 @@ use lab_file::model::{Lab, Selector, Step, Workload, WorkloadCommands};
 
 use crate::claims::{ClusterView, Emulated, Mismatch, Truth};
 use crate::operation::{Outcome, Underway};
-use crate::session::{Session, Unfit};
+use crate::session::{Pick, Session, Unfit};
 use crate::settling::{Reaction, Rest};
 
 /// A cluster that the player can observe, disturb, operate and wait for.
@@ -109,8 +109,8 @@ impl dyn ClusterUnderTest + '_ {
         is_expected: bool,
     ) -> Result<Vec<Station>, Unfit> {
         match self.session_mut() {
-            Some(session) if is_expected => session.expected_command_machines(nodes),
-            Some(session) => session.command_machines(nodes),
+            Some(session) if is_expected => session.picker().command_machines(nodes, Pick::Before),
+            Some(session) => session.picker().command_machines(nodes, Pick::Anew),
             None => match (self.select(nodes), nodes) {
                 (Err(_), Selector::Name(_)) => Ok(vec![Station(
                     self.plan().members.len().try_into().unwrap_or(u8::MAX),

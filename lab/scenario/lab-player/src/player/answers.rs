@@ -156,9 +156,9 @@ impl<'s> Answers<'s> {
         else {
             return None;
         };
-        let session = target.session()?;
-        let (group, node) = (session.group(group).ok()?, session.node(to).ok()?);
-        let world = session.world();
+        let world = target.world()?;
+        let group = world.plan.names.group(group)?;
+        let node = world.plan.names.node(to)?;
         let catches_up = |id| {
             let replica = world.plan.products.sql.get(&id)?.replica(node)?;
             let state = world.outside.products().availability_group(id)?.state(node);

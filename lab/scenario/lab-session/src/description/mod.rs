@@ -38,15 +38,14 @@ pub struct Told<'t> {
     /// That member's fault domains, by number.
     pub fault_domains: &'t [(u32, FaultDomain)],
     /// The other members' descriptions of the objects that they are responsible for.
-    pub others: Vec<(NodeId, &'t [Described])>,
+    pub others: Vec<&'t [Described]>,
 }
 
 impl<'t> Told<'t> {
     /// Returns all objects, each as described by its responsible member if possible.
     fn objects(&self) -> Vec<&'t Described> {
-        let others = self.others.iter().map(|(_, objects)| *objects);
         let mut better = BTreeMap::new();
-        for object in others.flatten() {
+        for object in self.others.iter().copied().flatten() {
             better.insert(key(&object.entry.object), object);
         }
         let best = |it: &'t Described| better.get(&key(&it.entry.object)).copied().unwrap_or(it);

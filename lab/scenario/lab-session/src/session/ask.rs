@@ -1,4 +1,5 @@
-//! Synchronous requests of an administrator: reading properties and performing actions.
+//! The methods of [`Session`] that ask the cluster something. Those that return the reply let time
+//! pass until it has come.
 //!
 //! Replies are converted to plain text, so that callers need none of the cluster service's internal
 //! types.
@@ -6,15 +7,15 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use base::{RequestId, Timestamp};
+use admin_api::Snapshot;
+use base::{NodeId, RequestId, Timestamp};
+use lab_backend::requests;
 use lab_backend::shell::{Command, End};
-use lab_backend::{faults, requests};
-use lab_environment::{Fault, MachineFault};
 use lab_file::model::{Action, EXEC_TIMEOUT};
 use middle::database::Value;
 use top::api::{AdminCommand, AdminReply, Entry, Object};
 
-use super::{Session, Unfit};
+use super::{Inquiry, Of, Session, Unfit, describe};
 use crate::description::value_text;
 
 /// How long an administrator waits for an answer.
@@ -22,25 +23,6 @@ const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// How long an administrator waits for a member that accepts calls.
 const MEMBER_TIMEOUT: Duration = Duration::from_secs(60);
-
-/// An object that has properties, identified by its names in the lab file.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Of {
-    /// The cluster.
-    Cluster,
-    /// A node.
-    Node(String),
-    /// A group.
-    Group(String),
-    /// A resource, by group and name.
-    Resource(String, String),
-    /// A resource type, by Windows Server's name for it.
-    Type(String),
-    /// A network.
-    Network(String),
-    /// The interface of a node on a network.
-    Interface(String, String),
-}
 
 /// The reply to an administrator's request.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -68,10 +50,7 @@ impl Session {
             Some(node) => self.node(node)?,
             None => {
                 self.await_member();
-                self.observer()
-                    .quorate()
-                    .first()
-                    .ok_or(Unfit::NobodyToAsk)?
+                self.first_member()?
             }
         };
         let request = requests::ask(
@@ -114,9 +93,7 @@ impl Session {
     }
 
     fn await_member(&mut self) {
-        self.run_until(MEMBER_TIMEOUT, |session| {
-            session.observer().quorate().first().is_some()
-        });
+        self.run_until(MEMBER_TIMEOUT, |session| session.first_member().is_ok());
     }
 
     /// Sends a control code to the cluster, a resource or a type; the reply is in hexadecimal.
@@ -170,43 +147,46 @@ impl Session {
     /// # Errors
     /// No node can be asked.
     pub fn request(&mut self, command: AdminCommand) -> Result<RequestId, Unfit> {
-        let at = self.observer().quorate().first();
-        Ok(requests::ask(
-            &mut self.world,
-            at.ok_or(Unfit::NobodyToAsk)?,
-            command,
-        ))
+        let at = self.first_member()?;
+        Ok(requests::ask(&mut self.world, at, command))
     }
 
-    /// Sends a read-only command like [`Self::request`], but without logging it.
+    pub(super) fn first_member(&self) -> Result<NodeId, Unfit> {
+        self.observer().quorate().first().ok_or(Unfit::NobodyToAsk)
+    }
+
+    /// Returns the reply to an administrator's request; `None` until it has come.
+    #[must_use]
+    pub fn answer(&self, request: RequestId) -> Option<&AdminReply> {
+        describe::reply(&self.world, request)
+    }
+
+    /// Sends a describe request to every active member, without logging it.
     ///
     /// # Errors
     /// Nobody can be asked.
-    pub(super) fn read(&mut self, command: AdminCommand) -> Result<RequestId, Unfit> {
-        let at = self.observer().quorate().first();
-        Ok(requests::call(
-            &mut self.world,
-            at.ok_or(Unfit::NobodyToAsk)?,
-            command,
-        ))
+    pub fn inquire(&mut self) -> Result<Inquiry, Unfit> {
+        Inquiry::send(&mut self.world)
     }
 
-    /// Makes a node's local disk fail all writes, or work again.
-    ///
-    /// # Errors
-    /// There is no such node, or the backend has no way to do it.
-    pub fn set_own_disk(&mut self, node: &str, fails: bool) -> Result<(), Unfit> {
-        let node = self.node(node)?;
-        if let Some(fault) = self.own_disks.remove(&node) {
-            faults::heal(&mut self.world, fault);
-        }
-        if fails {
-            let id = faults::next_id(&mut self.world);
-            let fault = Fault::Machine(node, MachineFault::DiskFails);
-            faults::inject(&mut self.world, id, fault)?;
-            self.own_disks.insert(node, id);
-        }
-        Ok(())
+    /// Returns the snapshot once the member that was asked for all objects has replied; that
+    /// member's data stands in for missing replies. With `waits_for_all`, returns `None` until all
+    /// members have replied.
+    #[must_use]
+    pub fn learned(&self, inquiry: &Inquiry, waits_for_all: bool) -> Option<Snapshot> {
+        inquiry.snapshot(&self.world, self.lab(), waits_for_all)
+    }
+
+    /// Returns whether the member that was asked for all objects has refused, because it has just
+    /// lost quorum or stopped.
+    #[must_use]
+    pub fn is_refused(&self, inquiry: &Inquiry) -> bool {
+        inquiry.is_refused(&self.world)
+    }
+
+    /// Drops the requests of an inquiry whose replies are not needed.
+    pub fn forget(&mut self, inquiry: Inquiry) {
+        inquiry.forget(&mut self.world);
     }
 
     /// Runs a shell command on a node's machine; returns its exit code if it ended in time.
@@ -261,41 +241,6 @@ impl Session {
             Some(AdminReply::Refused { code, reason, .. }) => Told::Refused(*code, reason.clone()),
             Some(_) => Told::Done,
         }
-    }
-
-    /// Resolves names to the object that requests refer to.
-    ///
-    /// # Errors
-    /// There is no such object.
-    pub fn object(&self, of: &Of) -> Result<Object, Unfit> {
-        let names = &self.world.plan.names;
-        // The cluster may have renamed a network of the lab.
-        let network_named = |name: &String| {
-            let mut present = self.world.plan.settings.networks.iter();
-            let present = present.find(|it| it.1.name == *name).map(|it| *it.0);
-            present.or_else(|| names.network(name))
-        };
-        let found = match of {
-            Of::Cluster => Some(Object::Cluster),
-            Of::Node(node) => names.node(node).map(|node| Object::Node { node }),
-            Of::Group(group) => names.group(group).map(|group| Object::Group { group }),
-            Of::Resource(group, name) => {
-                let resource = names.resource(group, name);
-                resource.map(|resource| Object::Resource { resource })
-            }
-            Of::Type(label) => Some(Object::Type {
-                label: label.clone(),
-            }),
-            Of::Network(network) => {
-                let network = network_named(network);
-                network.map(|network| Object::Network { network })
-            }
-            Of::Interface(node, network) => {
-                let both = names.node(node).zip(network_named(network));
-                both.map(|(node, network)| Object::Interface { node, network })
-            }
-        };
-        found.ok_or_else(|| Unfit::Unknown("object of that name".to_owned()))
     }
 }
 

@@ -2,84 +2,80 @@
 
 use admin_api::Snapshot;
 use base::{NodeId, RequestId};
+use lab_backend::backend::Backend;
+use lab_backend::observation::Observer;
 use lab_backend::requests;
-use top::api::{AdminCommand, AdminReply, Described};
+use lab_file::model::Lab;
+use top::api::{AdminCommand, AdminReply};
 
-use super::{Session, Unfit};
 use crate::description::{self, Told};
+use crate::unfit::Unfit;
 
-/// The describe requests to the members. The first request asks for all objects, and each other
-/// request for the objects that its member is responsible for.
+/// The describe requests to the members.
 #[derive(Debug)]
-pub struct Inquiry(Vec<(NodeId, RequestId)>);
+pub struct Inquiry {
+    /// The lowest member, which is asked for all objects.
+    first: NodeId,
+    of_all: RequestId,
+    /// Each other member is asked for the objects that it is responsible for.
+    others: Vec<RequestId>,
+}
 
-impl Session {
-    /// Sends a describe request to every active member, without logging it.
-    ///
-    /// # Errors
-    /// Nobody can be asked.
-    pub fn inquire(&mut self) -> Result<Inquiry, Unfit> {
-        let members = self.observer().quorate();
-        let first = members.first().ok_or(Unfit::NobodyToAsk)?;
-        let mut asked = Vec::new();
-        for node in members.iter() {
-            let own = node != first;
-            asked.push((
-                node,
-                requests::call(&mut self.world, node, AdminCommand::Describe { own }),
-            ));
-        }
-        Ok(Inquiry(asked))
+impl Inquiry {
+    pub(super) fn send(world: &mut dyn Backend) -> Result<Self, Unfit> {
+        let mut members = Observer::of(world).quorate().iter();
+        let first = members.next().ok_or(Unfit::NobodyToAsk)?;
+        let mut ask = |node, own| requests::call(world, node, AdminCommand::Describe { own });
+        Ok(Self {
+            first,
+            of_all: ask(first, false),
+            others: members.map(|node| ask(node, true)).collect(),
+        })
     }
 
-    /// Returns the snapshot once the member that was asked for all objects has replied; that
-    /// member's data stands in for missing replies. With `waits_for_all`, returns `None` until all
-    /// members have replied.
-    #[must_use]
-    pub fn learned(&self, inquiry: &Inquiry, waits_for_all: bool) -> Option<Snapshot> {
-        let answers = inquiry.0.iter().map(|(node, request)| {
-            let told = match self.answer(*request) {
-                Some(AdminReply::Description { objects, .. }) => Some(objects.as_slice()),
-                _ => None,
-            };
-            (*node, told)
-        });
-        let answers: Vec<(NodeId, Option<&[Described]>)> = answers.collect();
-        let ((by, all), others) = answers.split_first()?;
-        if waits_for_all && others.iter().any(|(_, told)| told.is_none()) {
+    pub(super) fn snapshot(
+        &self,
+        world: &dyn Backend,
+        lab: &Lab,
+        waits_for_all: bool,
+    ) -> Option<Snapshot> {
+        let described = |request: &RequestId| match reply(world, *request)? {
+            AdminReply::Description {
+                objects,
+                fault_domains,
+            } => Some((objects.as_slice(), fault_domains)),
+            _ => None,
+        };
+        let (all, fault_domains) = described(&self.of_all)?;
+        let others = self.others.iter().filter_map(described);
+        let others = Vec::from_iter(others.map(|(objects, _)| objects));
+        if waits_for_all && others.len() < self.others.len() {
             return None;
         }
-        let first = self.answer(inquiry.0.first()?.1)?;
-        let AdminReply::Description { fault_domains, .. } = first else {
-            return None;
-        };
-        let others = others.iter();
-        let told = Told {
-            by: *by,
-            all: (*all)?,
-            fault_domains,
-            others: others
-                .filter_map(|(node, told)| Some((*node, (*told)?)))
-                .collect(),
-        };
-        description::snapshot(&self.world, &self.lab, &told)
+        description::snapshot(
+            world,
+            lab,
+            &Told {
+                by: self.first,
+                all,
+                fault_domains,
+                others,
+            },
+        )
     }
 
-    /// Returns whether the member that was asked for all objects has refused, because it has just
-    /// lost quorum or stopped.
-    #[must_use]
-    pub fn is_refused(&self, inquiry: &Inquiry) -> bool {
-        let first = inquiry
-            .0
-            .first()
-            .and_then(|(_, request)| self.answer(*request));
-        matches!(first, Some(AdminReply::Refused { .. }))
+    pub(super) fn is_refused(&self, world: &dyn Backend) -> bool {
+        matches!(reply(world, self.of_all), Some(AdminReply::Refused { .. }))
     }
 
-    /// Drops the requests of an inquiry whose replies are not needed.
-    pub fn forget(&mut self, inquiry: Inquiry) {
-        for (_, request) in inquiry.0 {
-            requests::forget(&mut self.world, request);
+    pub(super) fn forget(self, world: &mut dyn Backend) {
+        for request in [self.of_all].into_iter().chain(self.others) {
+            requests::forget(world, request);
         }
     }
+}
+
+/// Returns the reply to an administrator's request; `None` until it has come.
+pub(super) fn reply(world: &dyn Backend, request: RequestId) -> Option<&AdminReply> {
+    world.asked(request)?.reply.as_ref()
 }

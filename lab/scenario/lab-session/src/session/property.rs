@@ -2,64 +2,64 @@
 
 use admin_api::{ObjectRef, Value};
 use base::restype::ResourceKind;
+use lab_backend::backend::Backend;
 use middle::database::Value as Stored;
 use top::api::property::Form;
 use top::api::{AdminCommand, Object, private};
 
-use super::{Session, Unfit};
+use super::lookup;
+use crate::unfit::Unfit;
 
-impl Session {
-    pub(super) fn set(
-        &self,
-        target: &ObjectRef,
-        name: &str,
-        to: &Value,
-    ) -> Result<AdminCommand, Unfit> {
-        let object = self.target(target)?;
-        let property = object.property(name, self.world.functional_level());
-        Ok(AdminCommand::SetProperty {
-            value: common(property.map(|it| it.form), to.to_string()),
-            name: name.to_owned(),
-            object,
-        })
-    }
+pub(super) fn set(
+    world: &dyn Backend,
+    target: &ObjectRef,
+    name: &str,
+    to: &Value,
+) -> Result<AdminCommand, Unfit> {
+    let object = lookup::target(&world.plan, target)?;
+    let property = object.property(name, world.functional_level());
+    Ok(AdminCommand::SetProperty {
+        value: common(property.map(|it| it.form), to.to_string()),
+        name: name.to_owned(),
+        object,
+    })
+}
 
-    pub(super) fn set_private(
-        &self,
-        target: &ObjectRef,
-        name: &str,
-        value: Option<&Value>,
-        create: bool,
-    ) -> Result<AdminCommand, Unfit> {
-        let object = self.target(target)?;
-        let value = value.map(|it| stored(self.private_form(&object, name), name, it));
-        Ok(AdminCommand::SetPrivate {
-            value: value.transpose().map_err(Unfit::Unplanned)?,
-            name: name.to_owned(),
-            object,
-            create,
-        })
-    }
+pub(super) fn set_private(
+    world: &dyn Backend,
+    target: &ObjectRef,
+    name: &str,
+    value: Option<&Value>,
+    create: bool,
+) -> Result<AdminCommand, Unfit> {
+    let object = lookup::target(&world.plan, target)?;
+    let value = value.map(|it| stored(private_form(world, &object, name), name, it));
+    Ok(AdminCommand::SetPrivate {
+        value: value.transpose().map_err(Unfit::Unplanned)?,
+        name: name.to_owned(),
+        object,
+        create,
+    })
+}
 
-    /// Returns the documented type of a private property; `None` for a property that an
-    /// administrator created.
-    fn private_form(&self, object: &Object, name: &str) -> Option<Form> {
-        if let Object::Type { label } = object {
-            let mut known = ResourceKind::from_label(label)?
-                .descriptor()
-                .type_properties
-                .iter();
-            return Some(known.find(|it| it.name.eq_ignore_ascii_case(name))?.form);
-        }
-        let Object::Resource { resource } = object else {
-            return None;
-        };
-        let kind = self.world.plan.model.resources.get(resource)?.kind();
-        let mut known = private::properties(kind, self.world.functional_level());
-        known
-            .find(|it| it.name.eq_ignore_ascii_case(name))
-            .map(|it| it.form)
+/// Returns the documented type of a private property; `None` for a property that an
+/// administrator created.
+fn private_form(world: &dyn Backend, object: &Object, name: &str) -> Option<Form> {
+    if let Object::Type { label } = object {
+        let mut known = ResourceKind::from_label(label)?
+            .descriptor()
+            .type_properties
+            .iter();
+        return Some(known.find(|it| it.name.eq_ignore_ascii_case(name))?.form);
     }
+    let Object::Resource { resource } = object else {
+        return None;
+    };
+    let kind = world.plan.model.resources.get(resource)?.kind();
+    let mut known = private::properties(kind, world.functional_level());
+    known
+        .find(|it| it.name.eq_ignore_ascii_case(name))
+        .map(|it| it.form)
 }
 
 /// Converts the value of a common property. A value of the wrong type is passed on as text, for the

@@ -2,17 +2,24 @@
 //! kind is the swizzle, which delays the traffic of several nodes in turn and then heals them in
 //! another order.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use base::{NodeId, NodeSet, Rng, Timestamp};
+use lab_backend::backend::Backend;
 use lab_file::model::{Fault, RandomFault, RandomFaults};
+use lab_file::words::Context;
+use lab_plan::Plan;
 
-use super::Session;
+use super::parser::LabFile;
 use crate::random::{Generator, catalog};
 
 /// A fault that has been drawn, with the later time at which it begins.
-type Planned = (Timestamp, Drawn);
+#[derive(Clone, Debug)]
+struct Planned {
+    begins: Timestamp,
+    fault: Drawn,
+}
 
 /// The interval at which a swizzle clogs (delays the traffic of) one node after another, and heals
 /// them.
@@ -34,7 +41,7 @@ pub struct Drawing {
     /// The kinds of fault that the backend cannot inject.
     left_out: Vec<RandomFault>,
     /// The members that are under a fault, and until when.
-    disturbed: Vec<(NodeId, Timestamp)>,
+    disturbed: BTreeMap<NodeId, Timestamp>,
     /// The faults of a swizzle that have yet to begin.
     planned: Vec<Planned>,
     /// The step's own random number generator, if it has a seed.
@@ -53,6 +60,20 @@ pub struct Drawn {
 }
 
 impl Drawing {
+    pub(super) fn begin(random: &RandomFaults, now: Timestamp, run_rng: &mut Rng) -> Self {
+        let mut rng = random.seed.map(|seed| Rng::new(seed, STREAM));
+        Self {
+            has_hit: false,
+            until: now + random.lasts,
+            next: now + span(rng.as_mut().unwrap_or(run_rng), random.every),
+            healed: now,
+            left_out: Vec::new(),
+            disturbed: BTreeMap::new(),
+            planned: Vec::new(),
+            rng,
+        }
+    }
+
     /// Returns when the step has to be polled next.
     #[must_use]
     pub fn deadline(&self) -> Timestamp {
@@ -61,7 +82,7 @@ impl Drawing {
         } else {
             self.until.max(self.healed)
         };
-        let planned = self.planned.iter().map(|(at, _)| *at);
+        let planned = self.planned.iter().map(|it| it.begins);
         planned.chain([next]).min().unwrap_or(next)
     }
 
@@ -75,7 +96,7 @@ impl Drawing {
     /// Returns whether a fault is due.
     #[must_use]
     pub fn is_due(&self, now: Timestamp) -> bool {
-        let planned = self.planned.iter().any(|(at, _)| *at <= now);
+        let planned = self.planned.iter().any(|it| it.begins <= now);
         planned || (self.next < self.until && now >= self.next)
     }
 
@@ -83,91 +104,66 @@ impl Drawing {
     pub fn leave_out(&mut self, what: RandomFault) {
         self.left_out.push(what);
     }
-}
-
-impl Session {
-    /// Begins a `random` step.
-    pub fn begin_drawing(&mut self, random: &RandomFaults) -> Drawing {
-        let now = self.world.now();
-        let mut drawing = Drawing {
-            has_hit: false,
-            until: now + random.lasts,
-            next: now,
-            healed: now,
-            left_out: Vec::new(),
-            disturbed: Vec::new(),
-            planned: Vec::new(),
-            rng: random.seed.map(|seed| Rng::new(seed, STREAM)),
-        };
-        self.with_rng_of(&mut drawing, |session, drawing| {
-            drawing.next = now + session.span(random.every);
-        });
-        drawing
-    }
 
     /// Draws the next fault, which begins now; `None` if nothing can be broken at the moment.
-    pub fn draw_fault(&mut self, random: &RandomFaults, drawing: &mut Drawing) -> Option<Drawn> {
-        let now = self.world.now();
-        let due = drawing.planned.iter().position(|(at, _)| *at <= now);
-        if let Some(due) = due {
-            return Some(drawing.planned.remove(due).1);
-        }
-        self.with_rng_of(drawing, |session, drawing| {
-            session.draw_new(random, drawing)
+    pub(super) fn draw(
+        &mut self,
+        random: &RandomFaults,
+        file: &LabFile,
+        world: &dyn Backend,
+        run_rng: &mut Rng,
+    ) -> Option<Drawn> {
+        self.take_planned(world.now()).or_else(|| {
+            let mut own_rng = self.rng.take();
+            let rng = own_rng.as_mut().unwrap_or(run_rng);
+            let drawn = self.draw_new(
+                &mut Dice {
+                    random,
+                    file,
+                    plan: &world.plan,
+                    rng,
+                },
+                world.now(),
+            );
+            self.rng = own_rng;
+            drawn
         })
     }
 
-    /// Calls `draw` with the step's own random number generator, or else with that of the run.
-    fn with_rng_of<T>(
-        &mut self,
-        drawing: &mut Drawing,
-        draw: impl FnOnce(&mut Self, &mut Drawing) -> T,
-    ) -> T {
-        let own = drawing.rng.take();
-        let kept = own.map(|own| std::mem::replace(&mut self.rng, own));
-        let drawn = draw(self, drawing);
-        drawing.rng = kept.map(|kept| std::mem::replace(&mut self.rng, kept));
-        drawn
+    fn take_planned(&mut self, now: Timestamp) -> Option<Drawn> {
+        let due = self.planned.iter().position(|it| it.begins <= now)?;
+        Some(self.planned.remove(due).fault)
     }
 
-    fn draw_new(&mut self, random: &RandomFaults, drawing: &mut Drawing) -> Option<Drawn> {
-        let now = self.world.now();
-        drawing.next = now + self.span(random.every);
-        drawing.disturbed.retain(|(_, until)| *until > now);
-        let lasts = self.span(random.heals_after);
-        let what = self.draw_kind(random, drawing)?;
+    fn draw_new(&mut self, dice: &mut Dice<'_>, now: Timestamp) -> Option<Drawn> {
+        self.next = now + span(dice.rng, dice.random.every);
+        self.disturbed.retain(|_, until| *until > now);
+        let lasts = span(dice.rng, dice.random.heals_after);
+        let what = dice.kind(&self.left_out)?;
         if what == RandomFault::SwizzleClog {
-            return self.swizzle(random, drawing, lasts);
+            return self.swizzle(dice, now, lasts);
         }
-        let victim = what.is_of_member().then(|| self.victim(random, drawing));
-        let victim = match victim {
-            Some(None) => return None,
-            Some(Some(node)) => Some(node),
-            None => None,
+        let victim = match what.is_of_member() {
+            true => Some(dice.victim(&self.disturbed)?),
+            false => None,
         };
-        let drawn = self.generate(what, victim, lasts)?;
+        let drawn = dice.generate(what, victim, lasts)?;
         if let Some(node) = victim {
-            drawing.disturbed.push((node, now + lasts));
+            self.disturbed.insert(node, now + lasts);
         }
-        drawing.healed = drawing.healed.max(now + lasts);
+        self.healed = self.healed.max(now + lasts);
         Some(drawn)
     }
 
     /// Clogs several nodes one after the other, and heals them in a different random order.
-    fn swizzle(
-        &mut self,
-        random: &RandomFaults,
-        drawing: &mut Drawing,
-        lasts: Duration,
-    ) -> Option<Drawn> {
-        let now = self.world.now();
+    fn swizzle(&mut self, dice: &mut Dice<'_>, now: Timestamp, lasts: Duration) -> Option<Drawn> {
         let mut nodes = Vec::new();
-        while let Some(node) = self.victim(random, drawing) {
+        while let Some(node) = dice.victim(&self.disturbed) {
             // Exclude the node from further picks; its real end time is set below.
-            drawing.disturbed.push((node, Timestamp::NEVER));
+            self.disturbed.insert(node, Timestamp::NEVER);
             nodes.push(node);
         }
-        drawing.disturbed.retain(|(node, _)| !nodes.contains(node));
+        self.disturbed.retain(|node, _| !nodes.contains(node));
         let count = u32::try_from(nodes.len()).unwrap_or(u32::MAX);
         let all_clogged = now + SWIZZLE_STEP * count + lasts;
         let mut ends: Vec<Timestamp> = (0..count)
@@ -175,26 +171,29 @@ impl Session {
             .collect();
         for (place, node) in (0..count).zip(nodes) {
             let begins = now + SWIZZLE_STEP * place;
-            let end = self.rng.below(ends.len().max(1) as u64);
+            let end = dice.rng.below(ends.len().max(1) as u64);
             let end = ends.swap_remove(usize::try_from(end).unwrap_or(0));
-            let fault = self.generate(RandomFault::SwizzleClog, Some(node), end.since(begins))?;
-            drawing.planned.push((begins, fault));
-            drawing.disturbed.push((node, end));
-            drawing.healed = drawing.healed.max(end);
+            let fault = dice.generate(RandomFault::SwizzleClog, Some(node), end.since(begins))?;
+            self.planned.push(Planned { begins, fault });
+            self.disturbed.insert(node, end);
+            self.healed = self.healed.max(end);
         }
-        let first = drawing.planned.iter().position(|(at, _)| *at <= now)?;
-        Some(drawing.planned.remove(first).1)
+        self.take_planned(now)
     }
+}
 
-    /// Draws a duration from a range, in whole milliseconds.
-    fn span(&mut self, (shortest, longest): (Duration, Duration)) -> Duration {
-        let millis = |span: Duration| u64::try_from(span.as_millis()).unwrap_or(u64::MAX);
-        Duration::from_millis(self.rng.between(millis(shortest), millis(longest)))
-    }
+/// Makes the single random choices of a step, within the limits that the step sets.
+struct Dice<'a> {
+    random: &'a RandomFaults,
+    file: &'a LabFile,
+    plan: &'a Plan,
+    rng: &'a mut Rng,
+}
 
-    fn draw_kind(&mut self, random: &RandomFaults, drawing: &Drawing) -> Option<RandomFault> {
-        let left = random.picks.iter();
-        let left = left.filter(|(what, _)| !drawing.left_out.contains(what));
+impl Dice<'_> {
+    fn kind(&mut self, left_out: &[RandomFault]) -> Option<RandomFault> {
+        let left = self.random.picks.iter();
+        let left = left.filter(|(what, _)| !left_out.contains(what));
         let tickets: Vec<(RandomFault, u32)> = left.copied().collect();
         let all: u64 = tickets.iter().map(|(_, weight)| u64::from(*weight)).sum();
         let mut ticket = self.rng.below(all.max(1));
@@ -209,15 +208,16 @@ impl Session {
 
     /// Draws a member that is not under a fault. Returns `None` if a fault on any such member would
     /// leave fewer members or whole sites unaffected than the step's `keep` requires.
-    fn victim(&mut self, random: &RandomFaults, drawing: &Drawing) -> Option<NodeId> {
-        let gone: NodeSet = drawing.disturbed.iter().map(|(node, _)| *node).collect();
-        let calm = self.world.plan.all().difference(gone);
+    fn victim(&mut self, disturbed: &BTreeMap<NodeId, Timestamp>) -> Option<NodeId> {
+        let gone: NodeSet = disturbed.keys().copied().collect();
+        let calm = self.plan.all().difference(gone);
         let calm_count = usize::try_from(calm.len()).unwrap_or(usize::MAX);
-        if calm_count <= random.keep_members {
+        if calm_count <= self.random.keep_members {
             return None;
         }
         let keeps_sites = |node: &NodeId| {
-            random.keep_sites == 0 || self.whole_sites(gone.with(*node)) >= random.keep_sites
+            self.random.keep_sites == 0
+                || self.whole_sites(gone.with(*node)) >= self.random.keep_sites
         };
         let calm: Vec<NodeId> = calm.iter().filter(keeps_sites).collect();
         self.rng.pick(&calm).copied()
@@ -225,13 +225,7 @@ impl Session {
 
     /// Returns the number of sites that have no member in `gone`.
     fn whole_sites(&self, gone: NodeSet) -> usize {
-        let members = || {
-            self.world
-                .plan
-                .members
-                .iter()
-                .filter(|it| it.spare.is_none())
-        };
+        let members = || self.plan.members.iter().filter(|it| it.spare.is_none());
         let hurt = members().filter(|it| gone.contains(it.id));
         let hurt: BTreeSet<_> = hurt.filter_map(|it| it.machine.site.as_ref()).collect();
         let sites: BTreeSet<_> = members()
@@ -251,12 +245,18 @@ impl Session {
             RandomFault::SwizzleClog => RandomFault::Clog.label(),
             other => other.label(),
         });
-        let keys = Generator::new(&self.lab, &self.world.plan, &mut self.rng)
+        let keys = Generator::new(&self.file.lab, self.plan, self.rng)
             .hitting(victim.into_iter().collect())
             .lasting(lasts)
             .fill(template)?;
         let text = format!("{{ {keys} }}");
-        let fault = self.parse_fault(&text);
+        let fault = self.file.parse(self.plan, &text, Context::fault);
         Some(Drawn { what, fault, text })
     }
+}
+
+/// Draws a duration from a range, in whole milliseconds.
+fn span(rng: &mut Rng, (shortest, longest): (Duration, Duration)) -> Duration {
+    let millis = |span: Duration| u64::try_from(span.as_millis()).unwrap_or(u64::MAX);
+    Duration::from_millis(rng.between(millis(shortest), millis(longest)))
 }

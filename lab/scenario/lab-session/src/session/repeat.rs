@@ -6,120 +6,118 @@ use lab_file::model::{
     Action, CallFault, Fault, FaultKind, LunFault, PartitionShape, ProductFault, ReplicationChange,
     Selector, Sides, UpDown, Ways,
 };
+use lab_plan::Names;
 
-use super::select::Draw;
-use super::{Cut, Session};
+use super::select::{Cut, Draw, Draws};
 
-impl Session {
-    /// Returns the faults that repeat the one that was injected last.
-    #[must_use]
-    pub fn as_injected(&self, fault: &Fault) -> Vec<Fault> {
-        let mut kind = fault.kind.clone();
-        match &mut kind {
-            FaultKind::Partition(partition) => match &partition.sides {
-                // No list of sides describes a ring.
-                Sides::Drawn(PartitionShape::MajoritiesRing) => {
-                    let link = |cut| {
-                        let networks = partition.networks.clone();
-                        let ways = Ways {
-                            between: self.ends(cut),
-                            networks,
-                            one_way: true,
-                        };
-                        Fault {
-                            kind: FaultKind::Link {
-                                ways,
-                                to: UpDown::Down,
-                            },
-                            ..fault.clone()
-                        }
+/// Returns the faults that repeat the one that was injected last.
+
+pub(super) fn as_injected(draws: &Draws, names: &Names, fault: &Fault) -> Vec<Fault> {
+    let mut kind = fault.kind.clone();
+    match &mut kind {
+        FaultKind::Partition(partition) => match &partition.sides {
+            // No list of sides describes a ring.
+            Sides::Drawn(PartitionShape::MajoritiesRing) => {
+                let link = |cut| {
+                    let networks = partition.networks.clone();
+                    let ways = Ways {
+                        between: ends(names, cut),
+                        networks,
+                        one_way: true,
                     };
-                    return self.cuts.iter().map(link).collect();
-                }
-                Sides::Between(sides) if !sides.iter().any(is_random) => {}
-                _ => {
-                    let mut sides =
-                        Vec::from_iter(self.cuts.iter().map(|(from, _)| self.named(*from)));
-                    sides.dedup();
-                    partition.sides = Sides::Between(sides);
-                }
-            },
-            FaultKind::Link { ways, .. } | FaultKind::ImpairLink { ways, .. } => {
-                let (from, to) = &ways.between;
-                if let Some(cut) = self
-                    .cuts
-                    .first()
-                    .filter(|_| is_random(from) || is_random(to))
-                {
-                    ways.between = self.ends(cut);
-                }
+                    Fault {
+                        kind: FaultKind::Link {
+                            ways,
+                            to: UpDown::Down,
+                        },
+                        ..fault.clone()
+                    }
+                };
+                return draws.cuts.iter().map(link).collect();
             }
-            other => victims(other)
+            Sides::Between(sides) if !sides.iter().any(is_random) => {}
+            _ => {
+                let mut sides = Vec::from_iter(draws.cuts.iter().map(|cut| named(names, cut.from)));
+                sides.dedup();
+                partition.sides = Sides::Between(sides);
+            }
+        },
+        FaultKind::Link { ways, .. } | FaultKind::ImpairLink { ways, .. } => {
+            let (from, to) = &ways.between;
+            if let Some(cut) = draws
+                .cuts
+                .first()
+                .filter(|_| is_random(from) || is_random(to))
+            {
+                ways.between = ends(names, cut);
+            }
+        }
+        other => victims(other)
+            .into_iter()
+            .for_each(|nodes| name_drawn(draws, names, nodes)),
+    }
+    vec![Fault {
+        kind,
+        ..fault.clone()
+    }]
+}
+
+/// Replaces the random selectors of an action by their latest draws.
+pub(super) fn name_drawn_nodes(draws: &Draws, names: &Names, action: &mut Action) {
+    if let Action::Selected {
+        selector: nodes, ..
+    }
+    | Action::Exec { nodes, .. }
+    | Action::WriteRegistry { nodes, .. }
+    | Action::ExpectPage { nodes, .. }
+    | Action::Replication {
+        change: ReplicationChange::Force(nodes),
+        ..
+    } = action
+    {
+        name_drawn(draws, names, nodes);
+    }
+}
+
+fn name_drawn(draws: &Draws, names: &Names, selector: &mut Selector) {
+    let draw = match selector {
+        Selector::Any(count) => Draw::Any(*count),
+        Selector::Minority => Draw::Minority,
+        Selector::Majority => Draw::Majority,
+        Selector::Not(inner) => return name_drawn(draws, names, inner),
+        Selector::List(parts) => {
+            parts
+                .iter_mut()
+                .for_each(|part| name_drawn(draws, names, part));
+            // A list cannot hold another.
+            let flat = std::mem::take(parts)
                 .into_iter()
-                .for_each(|nodes| self.name_drawn(nodes)),
+                .flat_map(|part| match part {
+                    Selector::List(names) => names,
+                    word => vec![word],
+                });
+            return parts.extend(flat);
         }
-        vec![Fault {
-            kind,
-            ..fault.clone()
-        }]
+        _ => return,
+    };
+    if let Some(nodes) = draws.latest.get(&draw).filter(|nodes| !nodes.is_empty()) {
+        *selector = named(names, (*nodes).into());
     }
+}
 
-    /// Replaces the random selectors of an action by their latest draws.
-    pub fn name_drawn_nodes(&self, action: &mut Action) {
-        if let Action::Selected {
-            selector: nodes, ..
-        }
-        | Action::Exec { nodes, .. }
-        | Action::WriteRegistry { nodes, .. }
-        | Action::ExpectPage { nodes, .. }
-        | Action::Replication {
-            change: ReplicationChange::Force(nodes),
-            ..
-        } = action
-        {
-            self.name_drawn(nodes);
-        }
-    }
+fn ends(names: &Names, Cut { from, to }: &Cut) -> (Selector, Selector) {
+    (named(names, *from), named(names, *to))
+}
 
-    fn name_drawn(&self, selector: &mut Selector) {
-        let draw = match selector {
-            Selector::Any(count) => Draw::Any(*count),
-            Selector::Minority => Draw::Minority,
-            Selector::Majority => Draw::Majority,
-            Selector::Not(inner) => return self.name_drawn(inner),
-            Selector::List(parts) => {
-                parts.iter_mut().for_each(|part| self.name_drawn(part));
-                // A list cannot hold another.
-                let flat = std::mem::take(parts)
-                    .into_iter()
-                    .flat_map(|part| match part {
-                        Selector::List(names) => names,
-                        word => vec![word],
-                    });
-                return parts.extend(flat);
-            }
-            _ => return,
-        };
-        if let Some(nodes) = self.drawn.get(&draw).filter(|nodes| !nodes.is_empty()) {
-            *selector = self.named((*nodes).into());
-        }
-    }
-
-    fn ends(&self, (from, to): &Cut) -> (Selector, Selector) {
-        (self.named(*from), self.named(*to))
-    }
-
-    fn named(&self, machines: Stations) -> Selector {
-        let names = &self.world.plan.names;
-        let all = Vec::from_iter(
-            machines
-                .iter()
-                .map(|machine| names.of_machine(machine.0.into())),
-        );
-        match &all[..] {
-            [only] => Selector::Name(only.clone()),
-            _ => Selector::of_names(all),
-        }
+fn named(names: &Names, machines: Stations) -> Selector {
+    let all = Vec::from_iter(
+        machines
+            .iter()
+            .map(|machine| names.of_machine(machine.0.into())),
+    );
+    match &all[..] {
+        [only] => Selector::Name(only.clone()),
+        _ => Selector::of_names(all),
     }
 }
 

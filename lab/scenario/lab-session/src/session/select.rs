@@ -1,14 +1,28 @@
 //! Resolves the selectors of a lab file (such as `n1`, `any 2` or `minority`) to machines, networks
 //! and groups at the moment when a step runs.
+//!
+//! Only faults and actions draw random numbers. An expectation repeats the latest draw of its
+//! selector, so checking it, however often, leaves the rest of the run as it is.
 
-use base::{GroupId, NetworkId, NodeId, NodeSet};
+use std::collections::BTreeMap;
+
+use base::{GroupId, NetworkId, NodeId, NodeSet, Rng};
+use lab_backend::backend::Backend;
+use lab_backend::observation::Observer;
 use lab_environment::RunState;
 use lab_environment::net::{Station, Stations};
 use lab_file::model::Selector;
 use lab_file::model::core::AVAILABLE_STORAGE;
+use lab_file::words::Context;
 use lab_plan::Plan;
+use top::rcm::model::CORE_GROUP;
 
-use super::{Session, Unfit};
+use super::mark::Mark;
+use super::parser::LabFile;
+use crate::unfit::Unfit;
+
+/// The id of the random number stream for a scenario's random selectors.
+const STREAM: u64 = 0x300;
 
 /// A random selector. The sides of a partition are drawn in the order of these variants.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -20,7 +34,7 @@ pub(super) enum Draw {
 
 /// The way in which a random selector, such as `any 2`, is resolved.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Drawn {
+pub(crate) enum Pick {
     /// A new draw, for actions.
     Anew,
     /// A new draw among the members that are neither powered off nor frozen, for faults.
@@ -30,49 +44,80 @@ pub(super) enum Drawn {
     Before,
 }
 
-impl Session {
-    /// Returns the members that a selector picks now, in the order of their numbers.
-    ///
-    /// # Errors
-    /// The selector picks no member.
-    pub fn nodes(&mut self, selector: &Selector) -> Result<Vec<NodeId>, Unfit> {
-        let picked = self.pick(selector, Drawn::Anew)?;
-        self.members(picked, selector)
-    }
+/// A one-way cut: the packets of some machines do not reach some others.
+#[derive(Clone, Copy, Debug)]
+pub struct Cut {
+    /// The senders.
+    pub from: Stations,
+    /// The receivers.
+    pub to: Stations,
+}
 
-    /// Returns the members that a selector picks in an expectation. A random selector repeats its
-    /// latest draw.
-    ///
-    /// # Errors
-    /// The selector picks no member, or is random and has not been drawn before.
-    pub fn expected_nodes(&mut self, selector: &Selector) -> Result<Vec<NodeId>, Unfit> {
-        let picked = self.pick(selector, Drawn::Before)?;
-        self.members(picked, selector)
-    }
+/// The random choices of a run.
+#[derive(Clone, Debug)]
+pub(super) struct Draws {
+    pub(super) rng: Rng,
+    /// The latest result of each random selector.
+    pub(super) latest: BTreeMap<Draw, NodeSet>,
+    /// What the latest partition or fault of a link has separated.
+    pub(super) cuts: Vec<Cut>,
+}
 
-    fn members(&self, picked: NodeSet, selector: &Selector) -> Result<Vec<NodeId>, Unfit> {
-        let picked = picked.intersection(self.world.plan.servers());
-        let picked: Vec<NodeId> = picked.iter().collect();
+impl Draws {
+    pub(super) fn new(seed: u64) -> Self {
+        Self {
+            rng: Rng::new(seed, STREAM),
+            latest: BTreeMap::new(),
+            cuts: Vec::new(),
+        }
+    }
+}
+
+/// Resolves selectors against the lab as it is now. It changes nothing but the [`Draws`].
+pub(crate) struct Picker<'a> {
+    pub(super) draws: &'a mut Draws,
+    pub(super) file: &'a LabFile,
+    pub(super) world: &'a dyn Backend,
+    /// The state before the faults of this instant, if any has begun.
+    pub(super) before_faults: Option<&'a Mark>,
+}
+
+impl Picker<'_> {
+    /// Returns the members that a selector picks, in the order of their numbers.
+    pub(crate) fn nodes(&mut self, selector: &Selector, how: Pick) -> Result<Vec<NodeId>, Unfit> {
+        let picked = self
+            .pick(selector, how)?
+            .intersection(self.world.plan.servers());
         if picked.is_empty() {
             return Err(Unfit::PicksNothing(selector.to_string()));
         }
-        Ok(picked)
+        Ok(picked.iter().collect())
     }
 
     /// Returns the members that a selector picks as the targets of a fault.
     pub(super) fn victims(&mut self, selector: &Selector) -> Result<Vec<NodeId>, Unfit> {
-        let picked = self.pick(selector, Drawn::Victims)?;
-        self.members(picked, selector)
+        self.nodes(selector, Pick::Victims)
     }
 
-    /// Returns all machines that a selector picks in an expectation, including non-members.
-    pub(crate) fn expected_stations(&mut self, selector: &Selector) -> Result<Stations, Unfit> {
-        self.stations(selector, Drawn::Before)
+    /// Returns the nodes of these names or selectors, in the order of their numbers.
+    pub(super) fn listed(&mut self, texts: &[String]) -> Result<Vec<NodeId>, Unfit> {
+        let plan = &self.world.plan;
+        let mut listed = NodeSet::EMPTY;
+        for text in texts {
+            if let Some(node) = plan.names.node(text) {
+                listed.insert(node);
+            } else {
+                let selector = self.file.parse(plan, text, Context::nodes);
+                let nodes = self.nodes(&selector.map_err(Unfit::Unplanned)?, Pick::Anew)?;
+                listed = listed.union(nodes.into_iter().collect());
+            }
+        }
+        Ok(listed.iter().collect())
     }
 
     /// Returns all machines that a selector picks now. If the selector is a list, each of its parts
     /// has to pick at least one machine.
-    pub(super) fn stations(&mut self, selector: &Selector, how: Drawn) -> Result<Stations, Unfit> {
+    pub(crate) fn stations(&mut self, selector: &Selector, how: Pick) -> Result<Stations, Unfit> {
         if let Selector::List(parts) = selector {
             let add = |all: Stations, part| Ok(all.union(self.stations(part, how)?));
             return parts.iter().try_fold(Stations::default(), add);
@@ -85,32 +130,19 @@ impl Session {
         }
     }
 
-    /// Returns the machines that `do: exec` runs on. A pattern that matches any member picks only
+    /// Returns the machines that a command runs on. A pattern that matches any member picks only
     /// members; otherwise it picks machines outside the cluster.
-    pub(crate) fn command_machines(&mut self, selector: &Selector) -> Result<Vec<Station>, Unfit> {
-        self.members_or_others(selector, Drawn::Anew)
-    }
-
-    /// Returns the machines that the `exec` of an expectation runs on. A random selector repeats
-    /// its latest draw.
-    pub(crate) fn expected_command_machines(
+    pub(crate) fn command_machines(
         &mut self,
         selector: &Selector,
-    ) -> Result<Vec<Station>, Unfit> {
-        self.members_or_others(selector, Drawn::Before)
-    }
-
-    fn members_or_others(
-        &mut self,
-        selector: &Selector,
-        how: Drawn,
+        how: Pick,
     ) -> Result<Vec<Station>, Unfit> {
         if let Selector::List(parts) = selector {
             let mut all = Vec::new();
             for part in parts {
-                all.extend(self.members_or_others(part, how)?);
+                all.extend(self.command_machines(part, how)?);
             }
-            all.sort_by_key(|it| it.0);
+            all.sort();
             all.dedup();
             return Ok(all);
         }
@@ -137,17 +169,14 @@ impl Session {
     }
 
     /// Returns the networks that a selector picks, or all without a selector.
-    ///
-    /// # Errors
-    /// It picks none.
-    pub fn networks(&self, selector: Option<&Selector>) -> Result<Vec<NetworkId>, Unfit> {
+    pub(crate) fn networks(&self, selector: Option<&Selector>) -> Result<Vec<NetworkId>, Unfit> {
         let plan = &self.world.plan;
         let all: Vec<NetworkId> = plan.settings.networks.keys().copied().collect();
         let Some(selector) = selector else {
             return Ok(all);
         };
         let picks = |network: &NetworkId| {
-            let found = self.lab.networks.get(usize::from(network.0));
+            let found = self.file.lab.networks.get(usize::from(network.0));
             found.is_some_and(|it| selector.picks(&it.name, it.site.as_deref(), None) == Some(true))
         };
         let picked: Vec<NetworkId> = all.into_iter().filter(picks).collect();
@@ -157,25 +186,10 @@ impl Session {
         Ok(picked)
     }
 
-    /// Returns the groups that a selector picks. The core group and Available Storage are picked
-    /// only by name, not by a pattern.
-    ///
-    /// # Errors
-    /// The selector, or a part of it if it is a list, picks no group.
-    pub fn groups(&self, selector: &Selector) -> Result<Vec<GroupId>, Unfit> {
-        groups_of(&self.world.plan, selector)
-    }
-
-    pub(super) fn pick_nodes(&mut self, selector: &Selector) -> Result<NodeSet, Unfit> {
-        self.pick(selector, Drawn::Victims)
-    }
-
-    fn pick(&mut self, selector: &Selector, drawn: Drawn) -> Result<NodeSet, Unfit> {
+    pub(super) fn pick(&mut self, selector: &Selector, drawn: Pick) -> Result<NodeSet, Unfit> {
         let nothing = || Unfit::PicksNothing(selector.to_string());
         let picked = match selector {
-            Selector::Coordinator => self
-                .owner(top::rcm::model::CORE_GROUP, drawn)
-                .ok_or_else(nothing)?,
+            Selector::Coordinator => self.owner(CORE_GROUP, drawn).ok_or_else(nothing)?,
             Selector::OwnerOf(group) => {
                 let group = self.world.plan.names.group(group);
                 let owner = group.and_then(|group| self.owner(group, drawn));
@@ -207,14 +221,14 @@ impl Session {
         Ok(picked)
     }
 
-    fn drawn(&mut self, draw: Draw, how: Drawn, words: &Selector) -> Result<NodeSet, Unfit> {
-        if how == Drawn::Before {
-            let drawn = self.drawn.get(&draw).copied();
+    fn drawn(&mut self, draw: Draw, how: Pick, words: &Selector) -> Result<NodeSet, Unfit> {
+        if how == Pick::Before {
+            let drawn = self.draws.latest.get(&draw).copied();
             return drawn.ok_or_else(|| Unfit::NotDrawn(words.to_string()));
         }
         let live = self.world.live();
         Ok(match draw {
-            Draw::Any(count) if how == Drawn::Victims => self.draw_any(self.unharmed(), count)?,
+            Draw::Any(count) if how == Pick::Victims => self.draw_any(self.unharmed(), count)?,
             Draw::Any(count) => self.draw_any(self.world.plan.all(), count)?,
             Draw::Minority => self.draw(draw, live, minority_of(live)),
             Draw::Majority => self.draw(draw, live, majority_of(live)),
@@ -237,10 +251,10 @@ impl Session {
 
     /// Returns a group's owner. Faults that begin at the same instant all get the node that was the
     /// owner before the first of them.
-    fn owner(&self, group: GroupId, how: Drawn) -> Option<NodeSet> {
-        let owner = match how == Drawn::Victims && self.is_mark_current {
-            true => self.mark.owners.get(&group).copied(),
-            false => self.observer().group(group).owner(),
+    fn owner(&self, group: GroupId, how: Pick) -> Option<NodeSet> {
+        let owner = match self.before_faults.filter(|_| how == Pick::Victims) {
+            Some(mark) => mark.owners.get(&group).copied(),
+            None => Observer::of(self.world).group(group).owner(),
         };
         owner.map(NodeSet::one)
     }
@@ -269,7 +283,7 @@ impl Session {
     /// Draws `count` nodes of `from`, and records them for the expectations that follow.
     pub(super) fn draw(&mut self, draw: Draw, from: NodeSet, count: u32) -> NodeSet {
         let drawn = self.draw_nodes(from, count).into_iter().collect();
-        self.drawn.insert(draw, drawn);
+        self.draws.latest.insert(draw, drawn);
         drawn
     }
 
@@ -278,7 +292,7 @@ impl Session {
         let mut left: Vec<NodeId> = from.iter().collect();
         let mut drawn = Vec::new();
         for _ in 0..count {
-            let Some(node) = self.rng.pick(&left).copied() else {
+            let Some(node) = self.draws.rng.pick(&left).copied() else {
                 break;
             };
             left.retain(|it| *it != node);
@@ -298,7 +312,8 @@ pub(super) fn majority_of(live: NodeSet) -> u32 {
     live.len() / 2 + 1
 }
 
-/// Returns the groups that a selector picks; an error if a part of it picks none.
+/// Returns the groups that a selector picks; an error if a part of it picks none. The core group
+/// and Available Storage are picked only by name, not by a pattern.
 pub fn groups_of(plan: &Plan, selector: &Selector) -> Result<Vec<GroupId>, Unfit> {
     if let Selector::List(parts) = selector {
         parts
@@ -317,7 +332,7 @@ pub fn groups_of(plan: &Plan, selector: &Selector) -> Result<Vec<GroupId>, Unfit
 pub(crate) fn picks_group(plan: &Plan, selector: &Selector, id: GroupId) -> bool {
     let name = plan.names.groups.get(usize::from(id.0));
     name.is_some_and(|name| {
-        let undeclared = id.0 == 0 || name == AVAILABLE_STORAGE;
+        let undeclared = id == CORE_GROUP || name == AVAILABLE_STORAGE;
         selector.names(name) || (!undeclared && selector.picks(name, None, None) == Some(true))
     }) && plan.model.groups.contains_key(&id)
 }

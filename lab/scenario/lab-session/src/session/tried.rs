@@ -2,9 +2,7 @@
 
 use base::{RequestId, Timestamp};
 use lab_backend::backend::Backend;
-use lab_file::model::Action;
 
-use super::{Session, Unfit};
 use crate::operation::Underway;
 
 /// An attempted operation that has not ended.
@@ -30,42 +28,33 @@ impl Tried {
     }
 }
 
-impl Session {
-    /// Begins an action, and follows it to its end while the session runs. Returns its requests.
-    ///
-    /// # Errors
-    /// As [`Self::act`].
-    pub fn attempt(&mut self, action: &Action) -> Result<Vec<RequestId>, Unfit> {
-        let underway = self.act(action)?;
-        let requests = underway.requests().to_vec();
-        if let Some(&request) = requests.first() {
-            let asked = self.world.asked(request);
-            let machine = asked.and_then(|it| self.world.machine(it.node));
-            self.tried.push(Tried {
+/// The attempted operations that have neither ended nor been lost.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Attempts {
+    pub(super) open: Vec<Tried>,
+}
+
+impl Attempts {
+    /// Follows an operation, unless it has sent the cluster no request.
+    pub(super) fn follow(&mut self, underway: Underway, world: &dyn Backend) {
+        if let Some(&request) = underway.requests().first() {
+            let machine = world.asked(request).and_then(|it| world.machine(it.node));
+            self.open.push(Tried {
                 request,
                 underway,
                 incarnation: machine.map_or(0, |it| it.incarnation),
             });
         }
-        Ok(requests)
     }
 
-    /// Returns the attempted operations that the cluster has not finished.
-    #[must_use]
-    pub fn tried(&self) -> &[Tried] {
-        &self.tried
+    /// Returns when an operation has to be polled even if nothing changes.
+    pub(super) fn deadline(&self, world: &dyn Backend) -> Option<Timestamp> {
+        let deadlines = self.open.iter().filter_map(|it| it.underway.deadline());
+        deadlines.min().map(|it| it.max(world.now()))
     }
 
-    /// Returns when an attempted operation has to be polled even if nothing changes.
-    pub(super) fn tried_deadline(&self) -> Option<Timestamp> {
-        let deadlines = self.tried.iter().filter_map(|it| it.underway.deadline());
-        deadlines.min().map(|it| it.max(self.world.now()))
-    }
-
-    /// Drops the attempted operations that have ended.
-    pub(super) fn poll_tried(&mut self) {
-        let world = &mut self.world;
-        self.tried
-            .retain_mut(|it| !it.is_lost(world) && it.underway.poll(world).is_none());
+    pub(super) fn poll(&mut self, world: &mut dyn Backend) {
+        self.open
+            .retain_mut(|tried| !tried.is_lost(world) && tried.underway.poll(world).is_none());
     }
 }

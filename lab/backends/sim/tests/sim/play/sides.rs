@@ -66,11 +66,11 @@ fn reached(shape: PartitionShape, seed: u64) -> Vec<usize> {
     let all = session.world().plan.all();
     let hears = |from: NodeId, to: NodeId| {
         let (from, to) = (Station::from(from), Station::from(to));
-        let cut = |cut: &Cut| cut.0.contains(from) && cut.1.contains(to);
+        let cut = |cut: &Cut| cut.from.contains(from) && cut.to.contains(to);
         assert_eq!(
             cuts.iter().any(cut),
             cuts.iter()
-                .any(|it| it.0.contains(to) && it.1.contains(from)),
+                .any(|it| it.from.contains(to) && it.to.contains(from)),
             "both directions alike"
         );
         !cuts.iter().any(cut)

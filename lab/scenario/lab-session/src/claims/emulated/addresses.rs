@@ -7,6 +7,7 @@ use lab_file::model::Selector;
 
 use super::Inspector;
 use crate::claims::{Found, text};
+use crate::session::Pick;
 
 impl Inspector<'_> {
     pub(super) fn dns(&self, name: &str, wanted: &BTreeSet<String>) -> Found {
@@ -32,7 +33,11 @@ impl Inspector<'_> {
     ) -> Found {
         let wanted = holder.map(|it| self.session.expected_nodes(it)).transpose();
         let wanted = wanted.map_err(|why| why.to_string())?;
-        let stations = self.session.expected_stations(at).map_err(text)?;
+        let stations = self
+            .session
+            .picker()
+            .stations(at, Pick::Before)
+            .map_err(text)?;
         let world = self.session.world();
         stations.iter().try_for_each(|station| {
             match (world.outside.neighbour(station, address), &wanted) {

@@ -52,7 +52,11 @@ impl Inspector<'_> {
     }
 
     pub(super) fn networks(&mut self, networks: &Selector, is: NetworkState) -> Found {
-        let picked = self.session.networks(Some(networks)).map_err(text)?;
+        let picked = self
+            .session
+            .picker()
+            .networks(Some(networks))
+            .map_err(text)?;
         let names = &self.session.world().plan.names;
         for network in picked {
             let state = self.network_state(network)?;
@@ -65,7 +69,11 @@ impl Inspector<'_> {
     }
 
     pub(super) fn nics(&mut self, nics: &NicSelector, is: InterfaceState) -> Found {
-        let networks = self.session.networks(Some(&nics.network)).map_err(text)?;
+        let networks = self
+            .session
+            .picker()
+            .networks(Some(&nics.network))
+            .map_err(text)?;
         let nodes: NodeSet = asked(&mut Emulated(self.session), Some(&nics.node)).map_err(text)?;
         let plan = &self.session.world().plan;
         let mut found = Err("none of these nodes has an adapter on these networks".to_owned());

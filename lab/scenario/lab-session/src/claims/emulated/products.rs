@@ -9,6 +9,7 @@ use lab_file::model::{
 
 use super::Inspector;
 use crate::claims::{Found, text, within};
+use crate::session::lookup;
 
 impl Inspector<'_> {
     pub(super) fn replicas(
@@ -18,7 +19,7 @@ impl Inspector<'_> {
         role: Option<ReplicaRole>,
         is: Option<ReplicaState>,
     ) -> Found {
-        let id = self.session.resource(group, resource).map_err(text)?;
+        let id = lookup::resource(&self.session.world().plan, group, resource).map_err(text)?;
         let nodes = self.session.expected_nodes(nodes).map_err(text)?;
         let (world, plan) = (self.session.world(), &self.session.world().plan);
         let model = world.outside.products().availability_group(id);
@@ -49,7 +50,7 @@ impl Inspector<'_> {
         is: Option<GuestState>,
         boots: Option<Bounds>,
     ) -> Found {
-        let id = self.session.resource(group, resource).map_err(text)?;
+        let id = lookup::resource(&self.session.world().plan, group, resource).map_err(text)?;
         let world = self.session.world();
         if !world.plan.model.resources.contains_key(&id) {
             return Err(format!("there is no resource {group}/{resource}"));
@@ -71,7 +72,7 @@ impl Inspector<'_> {
 
     pub(super) fn pool(&self, array: &str, is: PoolState) -> Found {
         let (place, world) = (
-            self.session.array(array).map_err(text)?,
+            lookup::array(&self.session.world().plan, array).map_err(text)?,
             self.session.world(),
         );
         let mut disks = world.plan.disks.iter().filter(|disk| disk.array == place);
@@ -85,7 +86,7 @@ impl Inspector<'_> {
     }
 
     pub(super) fn virtual_disk(&self, lun: &LunRef, is: VirtualDiskState) -> Found {
-        let disk = self.session.disk(lun).map_err(text)?;
+        let disk = lookup::disk(&self.session.world().plan, lun).map_err(text)?;
         match self.session.world().outside.products().spaces().disk(disk) {
             state if state != is => Err(format!("virtual disk {lun} is {state}")),
             VirtualDiskState::Healthy if self.serves_nobody(disk) => {
@@ -103,7 +104,7 @@ impl Inspector<'_> {
     ) -> Found {
         let wanted = source.map(|it| self.session.expected_nodes(it));
         let wanted = wanted.transpose().map_err(text)?;
-        let (_, disk) = self.session.replicated_disk(lun).map_err(text)?;
+        let (_, disk) = lookup::replicated_disk(self.session.world(), lun).map_err(text)?;
         let is_source = |nodes: Vec<_>| {
             nodes.iter().any(|it| disk.source().contains(*it))
                 && !nodes.iter().any(|it| disk.destination().contains(*it))
