@@ -4,9 +4,11 @@
 //! tickets. [`workload`] has the clients that ask the cluster meanwhile.
 
 mod player;
+mod ticket;
 pub mod workload;
 
 pub use player::{
-    Asking, Attempt, Downtime, Expecting, History, Nobody, OpenTicket, Played, Pupil, RoleOutage,
-    Watcher, ahead, picture, play_in, play_lesson, play_on, play_shown, play_watched, prepare,
+    Asking, Attempt, Downtime, Expecting, History, Nobody, Played, Pupil, RoleOutage, Watcher,
+    ahead, picture, play_in, play_lesson, play_on, play_shown, play_watched, prepare,
 };
+pub use ticket::OpenTicket;

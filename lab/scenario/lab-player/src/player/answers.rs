@@ -5,21 +5,20 @@ use std::time::Duration;
 use admin_api::Operation;
 use base::Timestamp;
 use lab_file::model::{Action, Ending, ReplicaState};
-use lab_report::report::{Ended, Verdict};
+use lab_report::report::{Ended, Step, Verdict};
 use lab_session::ClusterUnderTest;
 use lab_session::operation::{OPERATION_MAX, Outcome, Underway};
 use lab_session::session::Unfit;
 use lab_session::settling::Rest;
 use top::api::AdminReply;
 
-use super::Player;
+use super::decision::Decision;
+use super::rows::Rows;
+use super::testbed::Testbed;
 
 /// The timeout for finding a member to ask and, if the step does not wait for the end of the
 /// operation, for the reply.
 const ANSWER_MAX: Duration = Duration::from_secs(90);
-
-/// A step's verdict with its reason.
-type Decision = (Verdict, Option<String>);
 
 /// An action whose replies or outcome are awaited.
 pub(super) struct Answers<'s> {
@@ -63,37 +62,47 @@ impl<'s> Answers<'s> {
     }
 
     /// Advances the step; returns whether it is over.
-    pub(super) fn poll(&mut self, player: &mut Player<'_>) -> bool {
-        let decision = self.decision(player.target);
+    pub(super) fn poll(
+        &mut self,
+        testbed: &mut Testbed<'_>,
+        rows: &mut Rows<'_>,
+        unawaited: &mut Unawaited,
+    ) -> bool {
+        let decision = self.decision(testbed.target);
         // A user is told at once that there is no cluster, and only a regroup is waited out.
-        let is_hopeless = player.taken_over
+        let is_hopeless = rows.taken_over
             && self.underway.is_none()
-            && player.target.unsettled_until(Rest::Settled).is_none();
-        let is_late = is_hopeless || player.now() >= self.since + self.timeout();
-        let late = || self.timed_out(player.target);
-        let Some((verdict, why)) = decision.or_else(|| is_late.then(late)) else {
+            && testbed.target.unsettled_until(Rest::Settled).is_none();
+        let is_late = is_hopeless || testbed.now() >= self.since + self.timeout();
+        let late = || self.timed_out(testbed.target);
+        let Some(decision) = decision.or_else(|| is_late.then(late)) else {
             return false;
         };
-        player.decide(self.row, verdict, why);
+        let verdict = decision.verdict;
+        rows.decide(testbed, self.row, decision);
         if verdict == Verdict::Failed
             && let Some(outcome) = self
                 .underway
                 .as_mut()
-                .and_then(|it| player.target.outcome(it))
+                .and_then(|it| testbed.target.outcome(it))
         {
-            let ended = ended(outcome, player.now());
-            player.rows[self.row].ended = Some(ended);
+            let ended = ended(outcome, testbed.now());
+            rows.steps[self.row].ended = Some(ended);
         }
         if matches!(
             self.ending,
             Ending::Succeeds | Ending::Fails(_) | Ending::Refused(_)
         ) && *self.action != Action::Heal
         {
-            player.note_check(self.ending != Ending::Succeeds);
+            rows.note_check(testbed, self.ending != Ending::Succeeds);
         }
         if (self.ending, verdict) == (Ending::Accepted, Verdict::Passed) {
-            let unwatched = self.underway.take().map(|it| (self.row, it));
-            player.unawaited.extend(unwatched);
+            let row = self.row;
+            unawaited.open.extend(
+                self.underway
+                    .take()
+                    .map(|underway| Accepted { row, underway }),
+            );
         }
         true
     }
@@ -106,14 +115,14 @@ impl<'s> Answers<'s> {
             match target.session_mut()?.act(self.action) {
                 Ok(underway) => self.underway = Some(underway),
                 Err(Unfit::NobodyToAsk) => return None,
-                Err(why) => return Some((Verdict::Inconclusive, Some(why.to_string()))),
+                Err(why) => return Some(Decision::inconclusive(why)),
             }
         }
         // "Try again" is no answer to a step that expects another error.
         let awaits_error = matches!(self.ending, Ending::Refused(Some(_)))
             && self
                 .by_replies(target)
-                .is_some_and(|it| it.0 == Verdict::Failed);
+                .is_some_and(|it| it.verdict == Verdict::Failed);
         if (awaits_error || matches!(self.ending, Ending::Succeeds | Ending::Accepted))
             && self
                 .underway
@@ -125,19 +134,19 @@ impl<'s> Answers<'s> {
         }
         if !matches!(self.ending, Ending::Fails(_)) {
             let replied = self.by_replies(target)?;
-            if replied.0 != Verdict::Passed || !self.waits_for_end() {
+            if replied.verdict != Verdict::Passed || !self.waits_for_end() {
                 return Some(replied);
             }
         }
         let outcome = target.outcome(self.underway.as_mut()?)?;
         Some(match (self.ending, &outcome) {
-            (Ending::Fails(_), Outcome::Succeeded) => failed("it has succeeded".to_owned()),
+            (Ending::Fails(_), Outcome::Succeeded) => Decision::failed("it has succeeded"),
             (Ending::Fails(wanted), Outcome::Refused(it) | Outcome::Failed(it))
                 if wanted.is_none_or(|code| it.code == Some(code)) =>
             {
-                self.doubt(target).unwrap_or(PASSED)
+                self.doubt(target).unwrap_or(Decision::PASSED)
             }
-            _ => outcome.error().map_or(PASSED, failed),
+            _ => Decision::failed_if(outcome.error()),
         })
     }
 
@@ -183,8 +192,10 @@ impl<'s> Answers<'s> {
             _ => replies().find_map(|it| self.wrong(it)),
         };
         let is_complete = replies().count() == requests.len();
-        let right = || self.doubt(target).unwrap_or(PASSED);
-        wrong.map(failed).or_else(|| is_complete.then(right))
+        let right = || self.doubt(target).unwrap_or(Decision::PASSED);
+        wrong
+            .map(Decision::failed)
+            .or_else(|| is_complete.then(right))
     }
 
     /// Describes how a reply differs from the expected one; `None` if it matches.
@@ -225,10 +236,9 @@ impl<'s> Answers<'s> {
                 reason,
                 definite: false,
                 ..
-            } => Some((
-                Verdict::Inconclusive,
-                Some(format!("its outcome is unknown: {reason}")),
-            )),
+            } => Some(Decision::inconclusive(format!(
+                "its outcome is unknown: {reason}"
+            ))),
             _ => None,
         })
     }
@@ -246,14 +256,8 @@ impl<'s> Answers<'s> {
             }
             Some(_) => format!("no answer came within {seconds} s"),
         };
-        (Verdict::Inconclusive, Some(why))
+        Decision::inconclusive(why)
     }
-}
-
-const PASSED: Decision = (Verdict::Passed, None);
-
-fn failed(why: String) -> Decision {
-    (Verdict::Failed, Some(why))
 }
 
 fn ended(outcome: Outcome, at: Timestamp) -> Ended {
@@ -267,22 +271,39 @@ fn ended(outcome: Outcome, at: Timestamp) -> Ended {
     }
 }
 
-impl Player<'_> {
-    /// Polls the operations whose steps passed without waiting for their end, and adds a warning to
-    /// the step's report row if an operation fails.
-    pub(super) fn watch_unawaited(&mut self) {
-        let rows = &mut self.rows;
-        self.unawaited.retain_mut(|(row, underway)| {
-            let Some((row, outcome)) = rows.get_mut(*row).zip(self.target.outcome(underway)) else {
+/// The operations whose steps have passed without waiting for their end.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Unawaited {
+    open: Vec<Accepted>,
+}
+
+#[derive(Clone, Debug)]
+struct Accepted {
+    row: usize,
+    underway: Underway,
+}
+
+impl Unawaited {
+    /// Notes the end of each operation in its row, with a warning if it has failed.
+    pub(super) fn poll(&mut self, target: &mut dyn ClusterUnderTest, rows: &mut [Step]) {
+        self.open.retain_mut(|Accepted { row, underway }| {
+            let Some(outcome) = target.outcome(underway) else {
                 return true;
             };
-            row.warning = outcome.error();
-            row.ended = Some(ended(outcome, self.target.now()));
+            rows[*row].warning = outcome.error();
+            rows[*row].ended = Some(ended(outcome, target.now()));
             false
         });
     }
 
-    pub(super) fn unawaited_deadline(&self) -> Option<Timestamp> {
-        self.unawaited.iter().filter_map(|it| it.1.deadline()).min()
+    pub(super) fn deadline(&self) -> Option<Timestamp> {
+        self.open
+            .iter()
+            .filter_map(|it| it.underway.deadline())
+            .min()
+    }
+
+    pub(super) fn last_row(&self) -> Option<usize> {
+        Some(self.open.last()?.row)
     }
 }

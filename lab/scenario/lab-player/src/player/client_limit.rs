@@ -1,26 +1,34 @@
 //! Checks the limits on a client's outages.
 //!
 //! A limit covers the outages of its step. Standing alone it covers those so far, and before any
-//! fault or with `always` those up to the end of the run. An outage counts as a whole.
-
-mod aftermath;
+//! fault or with `always` those up to the end of the run. An outage counts as a whole, so one that
+//! has failed a limit is played to its end before the report gives its length and cause.
 
 use std::ops::Range;
 use std::time::Duration;
 
-use base::Timestamp;
-use lab_file::model::{Claim, ClockStart, Expectation, Mode, Timing};
-use lab_report::report::Verdict;
+use base::{ResourceState, Timestamp};
+use lab_backend::backend::Backend;
+use lab_backend::observation::Observer;
+use lab_file::model::{Claim, ClockStart, Expectation, Timing};
+use lab_report::report::{LimitKind, MeasuredLimit, Verdict};
 use lab_session::claims::Found;
 use lab_session::settling::Rest;
 
-use super::Player;
-use super::early::Early;
-use super::facts::{Facts, check_pause};
+use super::decision::Decision;
+use super::early::{Early, is_client_limit};
+use super::rows::Rows;
+use super::testbed::{CLIENT_POLL, Testbed, check_pause};
+use crate::workload::Record;
 
-/// The interval at which clients are polled, because the backend does not report their replies as a
-/// change of the lab.
-pub(super) const CLIENT_POLL: Duration = Duration::from_millis(100);
+/// How long the simulator goes on after a limit has failed. It exceeds the longest default of
+/// RetryPeriodOnFailure, an hour, plus that of HostRecordTTL.
+const SIMULATED_MAX: Duration = Duration::from_secs(90 * 60);
+/// The same for a lab on the wall clock, for which somebody waits.
+const REAL_MAX: Duration = Duration::from_secs(5 * 60);
+/// How long a client gets to find its server once nothing else is awaited, besides its interval.
+const RECONNECT_TIME: Duration = Duration::from_secs(5);
+const POLL: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Scope {
@@ -50,8 +58,9 @@ pub(super) struct ClientLimit {
 }
 
 impl ClientLimit {
-    fn poll(&mut self, facts: &mut Facts<'_>) -> Option<Found> {
-        let (now, client) = (facts.target.now(), &facts.clients[self.client]);
+    fn poll(&mut self, testbed: &mut Testbed<'_>) -> Option<Found> {
+        let now = testbed.now();
+        let client = &testbed.clients[self.client];
         self.next_check.filter(|it| *it <= now)?;
         let longest = client.longest_in(self.period.clone());
         let found = check_pause(client, self.period.clone(), self.least, self.most);
@@ -59,12 +68,13 @@ impl ClientLimit {
             return Some(found);
         }
         let held_until = Some(self.not_before).filter(|it| *it > now);
-        self.next_check = facts.unsettled_until(Rest::Settled).or(held_until);
+        self.next_check = testbed.unsettled_until(Rest::Settled).or(held_until);
         if self.next_check.is_some() {
             self.settled_at = None;
             return None;
         }
         self.next_check = Some(now + CLIENT_POLL);
+        let client = &testbed.clients[self.client];
         let settled_at = *self.settled_at.get_or_insert(now);
         let is_measured = client.answered_at() >= settled_at
             || (longest.is_none() && client.tried_at() >= settled_at);
@@ -74,22 +84,73 @@ impl ClientLimit {
         };
         is_decided.then_some(found)
     }
+
+    fn covers(&self, outage: &Range<Timestamp>) -> bool {
+        outage.start < self.period.end && outage.end > self.period.start
+    }
+
+    /// Returns a function that says when to look again while the outage that has failed this limit
+    /// may still end, and `None` after that.
+    pub(super) fn outage_wait(&self) -> impl FnMut(&mut Testbed<'_>) -> Option<Timestamp> {
+        let mut busy_at = self.period.end;
+        move |testbed| {
+            // On a real cluster the rollback comes first.
+            let is_simulated = testbed.target.world()?.info.is_simulated;
+            let end = self.period.end
+                + if is_simulated {
+                    SIMULATED_MAX
+                } else {
+                    REAL_MAX
+                };
+            let now = testbed.now();
+            let client = &testbed.clients[self.client];
+            client
+                .open_outage()
+                .filter(|_| client.answered_at() < self.period.end)?;
+            let may_recover = client.awaits_own_timer()
+                || testbed.target.unsettled_until(Rest::Final).is_some()
+                || (is_simulated && testbed.target.world().is_some_and(has_failed_resource));
+            if may_recover {
+                busy_at = now;
+            }
+            (now < end.min(busy_at + client.interval() + RECONNECT_TIME)).then_some(now + POLL)
+        }
+    }
+
+    /// Describes the outage that has failed this limit, with its length so far.
+    pub(super) fn failure(&self, clients: &[Record], hides_cause: bool) -> Option<String> {
+        let client = &clients[self.client];
+        let mut why = check_pause(client, self.period.clone(), Duration::ZERO, self.most).err()?;
+        let longest = client
+            .all_outages()
+            .filter(|it| self.covers(it))
+            .max_by_key(length);
+        let cause = longest
+            .filter(|_| !hides_cause)
+            .and_then(|it| client.cause_of(it));
+        why.extend(cause.map(|it| format!("; {it}")));
+        Some(why)
+    }
 }
 
-/// Returns whether an expectation is checked as such a limit.
-pub(super) fn is_client_limit(expectation: &Expectation) -> bool {
-    matches!(expectation.claim, Claim::Workload { .. }) && expectation.timing.mode != Mode::Once
+/// All limits of a run. Each is either open or decided.
+#[derive(Default)]
+pub(super) struct ClientLimits {
+    open: Vec<ClientLimit>,
+    decided: Vec<ClientLimit>,
 }
 
-impl Player<'_> {
+impl ClientLimits {
     /// Begins to check an expectation if it is such a limit, and returns whether it is.
-    pub(super) fn begin_client_limit(
+    pub(super) fn begin(
         &mut self,
+        testbed: &Testbed<'_>,
+        rows: &Rows<'_>,
         row: usize,
         expectation: &Expectation,
         early: Option<&Early>,
     ) -> bool {
-        let (now, timing) = (self.now(), expectation.timing);
+        let (now, timing) = (testbed.now(), expectation.timing);
         let Claim::Workload {
             name,
             pause_min,
@@ -99,7 +160,7 @@ impl Player<'_> {
             return false;
         };
         let applies = is_client_limit(expectation);
-        let Some(client) = self
+        let Some(client) = testbed
             .clients
             .iter()
             .position(|it| applies && it.name() == name)
@@ -112,10 +173,10 @@ impl Player<'_> {
         let (scope, from) = match step_began {
             _ if timing.always => (Scope::Run, step_began.unwrap_or(began)),
             Some(began) => (Scope::Step, began),
-            None if self.disruptions.is_empty() => (Scope::Run, Timestamp::ZERO),
+            None if rows.disruptions.is_empty() => (Scope::Run, Timestamp::ZERO),
             None => (Scope::SoFar, Timestamp::ZERO),
         };
-        self.client_limits.push(ClientLimit {
+        self.open.push(ClientLimit {
             row,
             client,
             scope,
@@ -131,13 +192,17 @@ impl Player<'_> {
         true
     }
 
-    /// Checks the limits that are due; returns whether one of those in `rows` is still waited for.
-    pub(super) fn awaits_client_limits(&mut self, rows: &Range<usize>) -> bool {
-        let mut limits = std::mem::take(&mut self.client_limits);
-        limits.retain_mut(|limit| {
-            let Some(found) = rows
+    /// Checks the limits that are due; returns whether one of those in the rows `range` is still waited for.
+    pub(super) fn awaits(
+        &mut self,
+        testbed: &mut Testbed<'_>,
+        rows: &mut Rows<'_>,
+        range: &Range<usize>,
+    ) -> bool {
+        self.open.retain_mut(|limit| {
+            let Some(found) = range
                 .contains(&limit.row)
-                .then(|| limit.poll(&mut self.facts()))
+                .then(|| limit.poll(testbed))
                 .flatten()
             else {
                 return true;
@@ -145,54 +210,51 @@ impl Player<'_> {
             let goes_on =
                 found.is_ok() && limit.scope == Scope::Step && limit.period.end == Timestamp::NEVER;
             match found {
-                Ok(()) if self.has_passed(limit.row) => {}
+                Ok(()) if rows.has_passed(limit.row) => {}
                 Ok(()) => {
-                    self.decide(limit.row, Verdict::Passed, None);
-                    self.note_check(true);
+                    rows.decide(testbed, limit.row, Decision::PASSED);
+                    rows.note_check(testbed, true);
                 }
-                Err(why) => self.decide(limit.row, Verdict::Failed, Some(why)),
+                Err(why) => rows.decide(testbed, limit.row, Decision::failed(why)),
             }
-            if !goes_on && self.has_passed(limit.row) && limit.most.is_some() {
-                self.check_span_under_loss(limit.row, limit.timing);
+            if !goes_on && rows.has_passed(limit.row) && limit.most.is_some() {
+                rows.check_span_under_loss(testbed, limit.row, limit.timing);
             }
             limit.next_check = None;
             if !goes_on {
-                limit.period.end = limit.period.end.min(self.now());
-                self.decided_limits.push(limit.clone());
+                limit.period.end = limit.period.end.min(testbed.now());
+                self.decided.push(limit.clone());
             }
             goes_on
         });
-        self.client_limits = limits;
-        self.client_limits
+
+        self.open
             .iter()
-            .any(|it| it.next_check.is_some() && rows.contains(&it.row))
+            .any(|it| it.next_check.is_some() && range.contains(&it.row))
     }
 
-    pub(super) fn client_limit_deadline(&self) -> Option<Timestamp> {
-        self.client_limits
-            .iter()
-            .filter_map(|it| it.next_check)
-            .min()
+    pub(super) fn deadline(&self) -> Option<Timestamp> {
+        self.open.iter().filter_map(|it| it.next_check).min()
     }
 
     /// Decides the limits of the steps that have ended, because a fault or action begins.
-    pub(super) fn end_client_limits_of_steps(&mut self) {
-        let (now, mut rows) = (self.now(), Vec::new());
-        for limit in &mut self.client_limits {
+    pub(super) fn end_steps(&mut self, testbed: &mut Testbed<'_>, rows: &mut Rows<'_>) {
+        let now = testbed.now();
+        let mut ended = Vec::new();
+        for limit in &mut self.open {
             if limit.scope == Scope::Step && limit.next_check.is_none() {
                 (limit.period.end, limit.next_check) = (now, Some(now));
-                rows.push(limit.row);
+                ended.push(limit.row);
             }
         }
-        for row in rows {
-            self.awaits_client_limits(&(row..row + 1));
+        for row in ended {
+            self.awaits(testbed, rows, &(row..row + 1));
         }
     }
 
     /// Makes all limits due, at the end of the run.
-    pub(super) fn end_client_limits(&mut self) {
-        let (now, has_failed) = (self.now(), self.first_failure.is_some());
-        for limit in &mut self.client_limits {
+    pub(super) fn end_run(&mut self, now: Timestamp, has_failed: bool) {
+        for limit in &mut self.open {
             (limit.scope, limit.next_check) = (Scope::SoFar, Some(now));
             // The verdict of a run that has failed needs no further measurement.
             if has_failed {
@@ -200,4 +262,79 @@ impl Player<'_> {
             }
         }
     }
+
+    /// Gives up the open limits, and returns their rows.
+    pub(super) fn abandon(&mut self) -> impl Iterator<Item = usize> {
+        self.open.drain(..).map(|it| it.row)
+    }
+
+    /// Returns the upper limits that have failed.
+    pub(super) fn failed(&self, rows: &Rows<'_>) -> Vec<ClientLimit> {
+        let mut limits = self.decided.clone();
+        limits.retain(|it| it.most.is_some() && rows.steps[it.row].verdict == Verdict::Failed);
+        limits
+    }
+
+    /// Returns the limits on the clients' outages, each with the longest that it covers.
+    pub(super) fn measured(&self, testbed: &Testbed<'_>, rows: &Rows<'_>) -> Vec<MeasuredLimit> {
+        let bounds = self.decided.iter().flat_map(|limit| {
+            let least =
+                (!limit.least.is_zero()).then_some((limit, LimitKind::LeastPause, limit.least));
+            let most = limit.most.map(|most| (limit, LimitKind::Pause, most));
+            least.into_iter().chain(most)
+        });
+        bounds
+            .filter_map(|(limit, kind, bound)| {
+                let client = &testbed.clients[limit.client];
+                let longest = client.outages_in(limit.period.clone()).max_by_key(length);
+                let assumed = longest.clone().zip(testbed.target.world());
+                let measured = client.longest_in(limit.period.clone())?;
+                let period = longest.unwrap_or(Timestamp::ZERO..Timestamp::ZERO);
+                Some(MeasuredLimit {
+                    place: Some(rows.steps[limit.row].place()),
+                    column: rows.steps[limit.row].column,
+                    assumed: assumed.and_then(|(outage, world)| client.assumed_of(outage, world)),
+                    ..MeasuredLimit::new(kind, bound, Some(measured), period)
+                })
+            })
+            .collect()
+    }
+
+    /// Warns of each client's longest outage that no limit has covered, if it exceeds one.
+    pub(super) fn warn_of_uncovered_outages(&self, clients: &[Record], rows: &mut Rows<'_>) {
+        for (place, client) in clients.iter().enumerate() {
+            let own = || self.decided.iter().filter(|it| it.client == place);
+            let uncovered = client
+                .all_outages()
+                .filter(|it| !own().any(|limit| limit.covers(it)));
+            let Some(outage) = uncovered.max_by_key(length) else {
+                continue;
+            };
+            let exceeded = own().filter(|it| it.most.is_some_and(|most| length(&outage) > most));
+            let mut passed = exceeded.filter(|it| rows.steps[it.row].verdict == Verdict::Passed);
+            if let Some(limit) = passed.next_back() {
+                let warning = rows.steps[limit.row].warning.get_or_insert_default();
+                let separator = if warning.is_empty() { "" } else { "; " };
+                *warning += &format!(
+                    "{separator}{} had a longer outage that no limit covers: {:.1} s from \
+                     {:.1} s on; to cover the whole run, put a limit before the first fault or \
+                     action",
+                    client.name(),
+                    length(&outage).as_secs_f64(),
+                    outage.start.since(Timestamp::ZERO).as_secs_f64()
+                );
+            }
+        }
+    }
+}
+
+fn length(outage: &Range<Timestamp>) -> Duration {
+    outage.end.since(outage.start)
+}
+
+/// Returns whether a resource is failed, so that RetryPeriodOnFailure may bring it back.
+fn has_failed_resource(world: &dyn Backend) -> bool {
+    let seen = Observer::of(world);
+    let mut all = world.plan.model.resources.keys();
+    all.any(|it| seen.resource(*it).state() == Some(ResourceState::Failed))
 }

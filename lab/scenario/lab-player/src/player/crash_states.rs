@@ -14,16 +14,16 @@ use std::time::Duration;
 use base::Timestamp;
 use lab_backend::backend::Backend;
 use lab_file::model::{CrashStates, DrillCommand};
-use lab_report::report::Verdict;
 use lab_report::report::crash::CrashState;
-use lab_session::ClusterUnderTest;
 
-use super::Player;
+use super::decision::Decision;
+use super::drill_parts::DrillProgress;
 use super::exec::Run;
+use super::testbed::Testbed;
 use crate::workload::Record;
 use reading::Reading;
 use server::Server;
-use source::Source;
+use source::{Source, world_of};
 
 /// The interval at which the step is polled even if nothing changes.
 const POLL: Duration = Duration::from_millis(50);
@@ -41,7 +41,6 @@ enum Phase {
 
 /// The state of a running crash-state step.
 pub(super) struct CrashTest<'s> {
-    row: usize,
     server: Server,
     source: Source<'s>,
     check: Option<&'s DrillCommand>,
@@ -49,72 +48,73 @@ pub(super) struct CrashTest<'s> {
     /// How many states have passed.
     passed: usize,
     /// The verdict and its reason, once the step has failed or become inconclusive.
-    outcome: Option<(Verdict, String)>,
+    outcome: Option<Decision>,
     pub(super) deadline: Timestamp,
 }
 
 impl<'s> CrashTest<'s> {
-    /// Begins the step that has this row of the report. Returns `None` if the step cannot run,
-    /// after marking the row as inconclusive.
+    /// Begins the step; an error says why it cannot run.
     pub(super) fn new(
-        row: usize,
         role: &str,
-        (states, check): (&'s CrashStates, Option<&'s DrillCommand>),
         within: Duration,
-        player: &mut Player<'_>,
-    ) -> Option<Self> {
-        let server = Server::of(role, within, player.target.world()?);
-        let server =
-            server.and_then(
-                |it| match player.clients.iter().any(|of| of.reads(it.role)) {
-                    true => Ok(it),
-                    false => Err(format!("no workload reads the data of {role}")),
-                },
-            );
-        let undecided = |why| player.decide(row, Verdict::Inconclusive, Some(why));
-        Some(Self {
-            row,
-            server: server.map_err(undecided).ok()?,
+        states: &'s CrashStates,
+        check: Option<&'s DrillCommand>,
+        world: &dyn Backend,
+        clients: &[Record],
+    ) -> Result<Self, String> {
+        let server = Server::of(role, within, world)?;
+        if !clients.iter().any(|it| it.reads(server.role)) {
+            return Err(format!("no workload reads the data of {role}"));
+        }
+        Ok(Self {
+            server,
             source: Source::new(states),
             check,
             phase: Phase::Pausing,
             passed: 0,
             outcome: None,
-            deadline: player.now(),
+            deadline: world.now(),
         })
     }
 
-    /// Advances as far as possible; returns whether the step is over.
-    pub(super) fn poll(&mut self, player: &mut Player<'_>) -> bool {
+    /// Advances as far as possible; returns how the step ends, once it is over.
+    pub(super) fn poll(
+        &mut self,
+        testbed: &mut Testbed<'_>,
+        drill: &mut DrillProgress,
+    ) -> Option<Decision> {
         loop {
-            self.deadline = player.now() + POLL;
-            match self.advance(player) {
+            self.deadline = testbed.now() + POLL;
+            match self.advance(testbed, drill) {
                 Ok(Some(next)) => self.phase = next,
-                Ok(None) => return false,
+                Ok(None) => return None,
                 Err(Over) => break,
             }
         }
-        self.set_paused(false, player);
-        let (verdict, detail) = self
+        self.set_paused(false, testbed);
+        let decision = self
             .outcome
             .take()
             .unwrap_or_else(|| self.source.conclusion(self.passed));
-        self.clients(player)
+        self.clients(testbed)
             .for_each(|it| it.note_crash_states(self.passed, self.source.covered()));
-        player.decide(self.row, verdict, Some(detail));
-        true
+        Some(decision)
     }
 
     /// Returns the next phase if this one has ended.
-    fn advance(&mut self, player: &mut Player<'_>) -> Result<Option<Phase>, Over> {
+    fn advance(
+        &mut self,
+        testbed: &mut Testbed<'_>,
+        drill: &mut DrillProgress,
+    ) -> Result<Option<Phase>, Over> {
         let progress = match &mut self.phase {
-            Phase::Pausing => Ok(self.set_paused(true, player)),
-            Phase::Stopping => world_of(player.target).and_then(|it| self.server.stop(it)),
+            Phase::Pausing => Ok(self.set_paused(true, testbed)),
+            Phase::Stopping => world_of(testbed.target).and_then(|it| self.server.stop(it)),
             Phase::Starting(_) | Phase::Restoring => {
-                world_of(player.target).and_then(|it| self.server.start(it))
+                world_of(testbed.target).and_then(|it| self.server.start(it))
             }
-            Phase::Reading(_, reading) => reading.poll(player),
-            Phase::Checking(_, run) => player
+            Phase::Reading(_, reading) => reading.poll(testbed),
+            Phase::Checking(_, run) => testbed
                 .target
                 .shell()
                 .and_then(|it| run.poll(it))
@@ -131,15 +131,15 @@ impl<'s> CrashTest<'s> {
                 progress,
             ) {
                 (Phase::Pausing, _) => Phase::Stopping,
-                (Phase::Stopping, Ok(_)) => self.next_state(player),
+                (Phase::Stopping, Ok(_)) => self.next_state(testbed, drill),
                 (Phase::Starting(state), Ok(_)) => {
-                    let reading = Reading::of(&state.expected, player.now());
+                    let reading = Reading::of(&state.expected, testbed.now());
                     Phase::Reading(state, reading)
                 }
                 (Phase::Reading(state, _), Ok(_)) => match self.check {
                     // Before the first write, the data that the check looks at may not exist.
                     Some(check) if state.expected.iter().any(|it| !it.required.is_empty()) => {
-                        Phase::Checking(state, Run::of_drill(player.target, check))
+                        Phase::Checking(state, Run::of_drill(testbed.target, check))
                     }
                     _ => self.pass(),
                 },
@@ -148,16 +148,17 @@ impl<'s> CrashTest<'s> {
                     Phase::Starting(state) | Phase::Reading(state, _) | Phase::Checking(state, _),
                     Err(why),
                 ) => {
-                    self.fail(state, &why, player);
+                    self.fail(state, &why, testbed, drill);
                     Phase::Stopping
                 }
                 (Phase::Stopping, Err(why)) => {
-                    self.outcome
-                        .get_or_insert((Verdict::Inconclusive, why + &player.server_output()));
-                    self.next_state(player)
+                    self.outcome.get_or_insert(Decision::inconclusive(
+                        why + &drill.server_output(testbed.target),
+                    ));
+                    self.next_state(testbed, drill)
                 }
                 (Phase::Restoring, progress) => {
-                    let on_real = |why| (Verdict::Failed, format!("back on its real disk, {why}"));
+                    let on_real = |why| Decision::failed(format!("back on its real disk, {why}"));
                     self.outcome = self.outcome.take().or(progress.err().map(on_real));
                     return Err(Over);
                 }
@@ -166,17 +167,20 @@ impl<'s> CrashTest<'s> {
     }
 
     /// Mounts the next state, or goes back to the real disks.
-    fn next_state(&mut self, player: &mut Player<'_>) -> Phase {
-        if let Some(disks) = player.target.world_mut().and_then(|it| it.crash_disks()) {
+    fn next_state(&mut self, testbed: &mut Testbed<'_>, drill: &mut DrillProgress) -> Phase {
+        if let Some(disks) = testbed.target.world_mut().and_then(|it| it.crash_disks()) {
             disks.unmount_state();
         }
         if self.outcome.is_some() {
             return Phase::Restoring;
         }
-        match self.source.mount_next(&self.server, player) {
+        match self
+            .source
+            .mount_next(&self.server, &drill.checkpoint, testbed)
+        {
             Ok(Some(state)) => return Phase::Starting(state),
             Ok(None) => {}
-            Err(why) => self.outcome = Some((Verdict::Inconclusive, why)),
+            Err(why) => self.outcome = Some(Decision::inconclusive(why)),
         }
         Phase::Restoring
     }
@@ -186,31 +190,32 @@ impl<'s> CrashTest<'s> {
         Phase::Stopping
     }
 
-    fn fail(&mut self, mut state: CrashState, why: &str, player: &mut Player<'_>) {
-        player.drill.output = Some(player.server_output());
-        let kept = world_of(player.target).and_then(|it| self.source.keep(&mut state, it));
+    fn fail(
+        &mut self,
+        mut state: CrashState,
+        why: &str,
+        testbed: &mut Testbed<'_>,
+        drill: &mut DrillProgress,
+    ) {
+        drill.output = Some(drill.server_output(testbed.target));
+        let kept = world_of(testbed.target).and_then(|it| self.source.keep(&mut state, it));
         let mut detail = format!("on crash state {}, {why}\n{state}", self.passed + 1);
         detail.extend(kept.err().map(|why| format!("\nit cannot be kept: {why}")));
-        self.outcome = Some((Verdict::Failed, detail));
-        player.crash_state.get_or_insert(state);
+        self.outcome = Some(Decision::failed(detail));
+        drill.failed_state.get_or_insert(state);
     }
 
     /// Pauses or resumes the clients of the role; returns whether none has a command running.
-    fn set_paused(&self, is_paused: bool, player: &mut Player<'_>) -> bool {
-        let is_idle = self.clients(player).map(|it| it.set_paused(is_paused));
+    fn set_paused(&self, is_paused: bool, testbed: &mut Testbed<'_>) -> bool {
+        let is_idle = self.clients(testbed).map(|it| it.set_paused(is_paused));
         is_idle.filter(|it| !it).count() == 0
     }
 
-    fn clients<'p>(&self, player: &'p mut Player<'_>) -> impl Iterator<Item = &'p mut Record> {
+    fn clients<'p>(&self, testbed: &'p mut Testbed<'_>) -> impl Iterator<Item = &'p mut Record> {
         let role = self.server.role;
-        player.clients.iter_mut().filter(move |it| it.uses(role))
+        testbed.clients.iter_mut().filter(move |it| it.uses(role))
     }
 }
 
 /// The marker that the step has ended.
 struct Over;
-
-fn world_of(target: &mut dyn ClusterUnderTest) -> Result<&mut dyn Backend, String> {
-    let session = target.emulated().map_err(|why| why.to_string())?;
-    Ok(session.world_mut())
-}

@@ -1,152 +1,192 @@
-//! The steps of a drill that pace its clients or wait for its server. A drill is a ready-made
-//! scenario that injects faults into a user's server while clients write to it; a burst is a period
-//! of concurrent writes without pauses.
+//! The steps of a drill that pace its clients, wait for its server or run the user's commands. A
+//! drill is a ready-made scenario that injects faults into a user's server while clients write to
+//! it; a burst is a period of concurrent writes without pauses.
 
 use std::time::Duration;
 
 use base::{Notice, ResourceState, Timestamp};
+use lab_backend::backend::Backend;
 use lab_backend::log::What;
-use lab_file::model::{DrillStep, Step};
-use lab_report::report::{StepType, Verdict};
+use lab_file::model::{DrillCommand, DrillStep};
 
-use super::Player;
 use super::crash_states::CrashTest;
-use super::drill_command::CommandStep;
-use super::task::Task;
+use super::decision::Decision;
+use super::drill_parts::DrillProgress;
+use super::exec::Run;
+use super::testbed::Testbed;
 use crate::workload::{CommandClient, Record, roles};
 
 /// How long a burst continues after its step, so that the next fault hits during the burst.
 const BURST_TAIL: Duration = Duration::from_millis(200);
 
-/// A step that waits for the server or its clients.
+/// A step of a drill that is under way.
+pub(super) enum DrillTask<'s> {
+    /// It waits for the server or its clients.
+    Awaiting(Awaiting<'s>),
+    Command(CommandStep<'s>),
+    CrashStates(Box<CrashTest<'s>>),
+}
+
 pub(super) struct Awaiting<'s> {
     step: &'s DrillStep,
-    row: usize,
     began: Timestamp,
     /// The number of entries in the lab's log when the step began.
     entries: usize,
-    pub(super) deadline: Timestamp,
+    deadline: Timestamp,
 }
 
-/// Returns the type under which the report lists a step.
-pub(super) fn step_type(part: &DrillStep) -> StepType {
-    match part {
-        DrillStep::Burst { .. } | DrillStep::Pause { .. } => StepType::Run,
-        DrillStep::Checkpoint(_) => StepType::Do,
-        _ => StepType::Expect,
-    }
+/// The user's `check` or `checkpoint` command.
+pub(super) struct CommandStep<'s> {
+    command: &'s DrillCommand,
+    /// Clients pause for a check, which could otherwise meet a lock or half of a write.
+    is_check: bool,
+    began: Timestamp,
+    run: Option<Run>,
 }
 
-pub(super) fn begin<'s>(step: &'s Step, part: &'s DrillStep, player: &mut Player<'_>) -> Task<'s> {
-    match part {
-        DrillStep::Begin(part, server) => player.begin_part(*part, server, step.position),
-        DrillStep::End => player.end_part(),
-        _ => return begin_row(step, part, player),
-    }
-    Task::Done
-}
-
-fn begin_row<'s>(step: &'s Step, part: &'s DrillStep, player: &mut Player<'_>) -> Task<'s> {
-    let row = player.begin(step.position, None, step_type(part), &step.text);
-    let (now, Some(world)) = (player.now(), player.target.world()) else {
-        return Task::Done;
-    };
-    let awaiting = |within: &Duration| Awaiting {
-        step: part,
-        row,
-        began: now,
-        entries: world.log.entries().len(),
-        deadline: now + *within,
-    };
-    match (part, world.can_run_commands()) {
-        (DrillStep::Burst { clients, lasts }, _) => burst(row, *clients, *lasts, player),
-        (DrillStep::Pause { within } | DrillStep::AwaitStart { within, .. }, _)
-        | (DrillStep::AwaitWrite { within } | DrillStep::AwaitMachines { within, .. }, Ok(())) => {
-            Task::Awaiting(awaiting(within))
+impl<'s> DrillTask<'s> {
+    /// Begins a step that waits for something other than time; an error is its decision.
+    pub(super) fn begin(
+        step: &'s DrillStep,
+        world: &dyn Backend,
+        clients: &[Record],
+    ) -> Result<Self, Decision> {
+        if !matches!(step, DrillStep::Pause { .. } | DrillStep::AwaitStart { .. }) {
+            world.can_run_commands().map_err(Decision::not_applicable)?;
         }
-        (DrillStep::AwaitRead, Ok(())) => {
-            let settle = player
-                .clients
-                .iter()
-                .filter_map(Record::command_client)
-                .map(CommandClient::settle)
-                .max();
-            Task::Awaiting(awaiting(&settle.unwrap_or_default()))
-        }
-        (DrillStep::Check(command) | DrillStep::Checkpoint(command), Ok(())) => Task::DrillCommand(
-            CommandStep::new(command, matches!(part, DrillStep::Check(_)), row, now),
-        ),
-        (DrillStep::Begin(..) | DrillStep::End, _) => Task::Done,
-        (
+        let began = world.now();
+        let within = match step {
+            DrillStep::Pause { within }
+            | DrillStep::AwaitStart { within, .. }
+            | DrillStep::AwaitWrite { within }
+            | DrillStep::AwaitMachines { within, .. } => *within,
+            DrillStep::AwaitRead => {
+                let clients = clients.iter().filter_map(Record::command_client);
+                clients.map(CommandClient::settle).max().unwrap_or_default()
+            }
+            DrillStep::Check(command) | DrillStep::Checkpoint(command) => {
+                return Ok(Self::Command(CommandStep {
+                    command,
+                    is_check: matches!(step, DrillStep::Check(_)),
+                    began,
+                    run: None,
+                }));
+            }
             DrillStep::CrashStates {
                 role,
                 states,
                 check,
                 within,
-            },
-            Ok(()),
-        ) => {
-            let test = CrashTest::new(row, role, (states, check.as_ref()), *within, player);
-            test.map_or(Task::Done, |it| Task::CrashStates(Box::new(it)))
+            } => {
+                let test = CrashTest::new(role, *within, states, check.as_ref(), world, clients);
+                return Ok(Self::CrashStates(Box::new(
+                    test.map_err(Decision::inconclusive)?,
+                )));
+            }
+            DrillStep::Begin(..) | DrillStep::End | DrillStep::Burst { .. } => {
+                unreachable!("{step:?} is no task of a drill")
+            }
+        };
+        Ok(Self::Awaiting(Awaiting {
+            step,
+            began,
+            entries: world.log.entries().len(),
+            deadline: began + within,
+        }))
+    }
+
+    /// Returns how the step ends, once it is over.
+    pub(super) fn poll(
+        &mut self,
+        testbed: &mut Testbed<'_>,
+        drill: &mut DrillProgress,
+    ) -> Option<Decision> {
+        match self {
+            Self::Awaiting(awaiting) => awaiting.poll(testbed),
+            Self::Command(step) => step.poll(testbed, drill),
+            Self::CrashStates(test) => test.poll(testbed, drill),
         }
-        (_, Err(why)) => {
-            player.decide(row, Verdict::NotApplicable, Some(why.to_string()));
-            Task::Done
+    }
+
+    pub(super) fn deadline(&self) -> Option<Timestamp> {
+        match self {
+            Self::Awaiting(awaiting) => Some(awaiting.deadline),
+            Self::Command(_) => None,
+            Self::CrashStates(test) => Some(test.deadline),
         }
     }
 }
 
-/// Begins a burst, unless the workloads' reads have already shown that the run fails.
-fn burst<'s>(row: usize, clients: u32, lasts: Duration, player: &mut Player<'_>) -> Task<'s> {
-    if let Some(why) = player.certain_failure() {
-        player.decide(row, Verdict::Failed, Some(why));
-        return Task::Done;
+impl CommandStep<'_> {
+    fn poll(&mut self, testbed: &mut Testbed<'_>, drill: &mut DrillProgress) -> Option<Decision> {
+        if self.is_check && !testbed.set_clients_paused(true) {
+            return None;
+        }
+        let run = self
+            .run
+            .get_or_insert_with(|| Run::of_drill(testbed.target, self.command));
+        let decision = run.decision(testbed.target)?;
+        testbed.set_clients_paused(false);
+        if !self.is_check {
+            drill.checkpoint = self.began..testbed.now();
+        }
+        Some(decision)
     }
-    let (now, lasts) = (player.now(), lasts + player.write_latency());
-    for record in &mut player.clients {
+}
+
+/// Begins a burst and returns its end, unless the workloads' reads have already shown that the run
+/// fails.
+pub(super) fn burst(
+    clients: u32,
+    lasts: Duration,
+    testbed: &mut Testbed<'_>,
+) -> Result<Timestamp, Decision> {
+    if let Some(why) = testbed.certain_failure() {
+        return Err(Decision::failed(why));
+    }
+    let (now, lasts) = (testbed.now(), lasts + testbed.write_latency());
+    for record in &mut testbed.clients {
         record.begin_round(now);
     }
-    for client in player.command_clients() {
+    for client in testbed.command_clients() {
         client.set_paused(false);
         client.burst(now, now + lasts + BURST_TAIL, clients);
     }
-    let at = now + lasts;
-    Task::Until { at, row }
+    Ok(now + lasts)
 }
 
 impl Awaiting<'_> {
-    /// Returns whether the step is over.
-    pub(super) fn poll(&self, player: &mut Player<'_>) -> bool {
-        let now = player.now();
+    fn poll(&self, testbed: &mut Testbed<'_>) -> Option<Decision> {
+        let now = testbed.now();
         let mut deadline = self.deadline;
         let lacks = match self.step {
             DrillStep::Pause { .. } => {
-                if !player.set_clients_paused(true) && now < self.deadline {
-                    return false;
+                if !testbed.set_clients_paused(true) && now < self.deadline {
+                    return None;
                 }
                 None
             }
-            DrillStep::AwaitRead => return self.poll_read(player),
+            DrillStep::AwaitRead => return self.poll_read(testbed),
             DrillStep::AwaitMachines { names, .. } => {
                 let problem = names
                     .iter()
                     .filter_map(|it| {
-                        player
+                        testbed
                             .target
                             .world()?
                             .applications()?
                             .machine_problem(it, now.since(self.began))
                     })
-                    .max_by_key(|it| it.1);
+                    .max_by_key(|(_, is_final)| *is_final);
                 if let Some((_, true)) = problem {
                     deadline = now;
                 }
-                problem.map(|it| it.0)
+                problem.map(|(why, _)| why)
             }
-            DrillStep::AwaitStart { role, .. } => {
-                (!self.has_started(role, player)).then(|| "none has started".to_owned())
-            }
-            _ => player.clients.iter().find_map(|record| {
+            DrillStep::AwaitStart { role, .. } => (!self
+                .has_started(role, testbed.target.world()?))
+            .then(|| "none has started".to_owned()),
+            _ => testbed.clients.iter().find_map(|record| {
                 let silent = record
                     .command_client()
                     .filter(|it| !it.has_written_since(self.began));
@@ -154,43 +194,31 @@ impl Awaiting<'_> {
                 Some(format!("none of workload {} was{error}", record.name()))
             }),
         };
-        match lacks {
-            Some(_) if now < deadline => return false,
-            Some(why) => player.decide(self.row, Verdict::Failed, Some(why)),
-            None => player.decide(self.row, Verdict::Passed, None),
+        if lacks.is_some() && now < deadline {
+            return None;
         }
         if let DrillStep::AwaitWrite { .. } = self.step {
-            player.clients.iter_mut().for_each(|it| it.end_round(now));
+            testbed.clients.iter_mut().for_each(|it| it.end_round(now));
         }
-        true
+        Some(Decision::failed_if(lacks))
     }
 
-    fn poll_read(&self, player: &mut Player<'_>) -> bool {
-        let unread = player.clients.iter_mut().find_map(|record| {
+    fn poll_read(&self, testbed: &mut Testbed<'_>) -> Option<Decision> {
+        let unread = testbed.clients.iter_mut().find_map(|record| {
             let (why, is_slow) = record.command_client_mut()?.await_read(self.began)?;
-            let verdict = if is_slow {
-                Verdict::Inconclusive
-            } else {
-                Verdict::Failed
-            };
-            Some((
-                verdict,
-                format!("the read of workload {} {why}", record.name()),
-            ))
+            let why = format!("the read of workload {} {why}", record.name());
+            Some(match is_slow {
+                true => Decision::inconclusive(why),
+                false => Decision::failed(why),
+            })
         });
-        match (player.certain_failure(), unread) {
-            (Some(why), _) => player.decide(self.row, Verdict::Failed, Some(why)),
-            (None, Some(_)) if player.now() < self.deadline => return false,
-            (None, Some((verdict, why))) => player.decide(self.row, verdict, Some(why)),
-            (None, None) => player.decide(self.row, Verdict::Passed, None),
+        match (testbed.certain_failure(), unread) {
+            (None, Some(decision)) => (testbed.now() >= self.deadline).then_some(decision),
+            (failure, _) => Some(Decision::failed_if(failure)),
         }
-        true
     }
 
-    fn has_started(&self, role: &str, player: &Player<'_>) -> bool {
-        let Some(world) = player.target.world() else {
-            return false;
-        };
+    fn has_started(&self, role: &str, world: &dyn Backend) -> bool {
         let programs = world
             .plan
             .names
@@ -203,42 +231,6 @@ impl Awaiting<'_> {
                 What::Notice(_, Notice::ResourceState { resource, to, .. })
                     if to == ResourceState::OnlinePending && programs.contains(&resource)
             )
-        })
-    }
-}
-
-impl Player<'_> {
-    pub(super) fn command_clients(&mut self) -> impl Iterator<Item = &mut CommandClient> {
-        self.clients
-            .iter_mut()
-            .filter_map(Record::command_client_mut)
-    }
-
-    /// Pauses or resumes the `command` workloads; returns whether none has a command running.
-    pub(super) fn set_clients_paused(&mut self, is_paused: bool) -> bool {
-        self.command_clients()
-            .fold(true, |are_idle, it| it.set_paused(is_paused) & are_idle)
-    }
-
-    /// Makes the `command` workloads read their data back before a fault; returns whether all of
-    /// them are done.
-    pub(super) fn clients_have_read(&mut self) -> bool {
-        let now = self.now();
-        let waiting = self.command_clients().map(|it| it.has_read(now));
-        waiting.filter(|has_read| !has_read).count() == 0
-    }
-
-    /// Returns the current write latency of the slowest `command` workload.
-    pub(super) fn write_latency(&self) -> Duration {
-        let clients = self.clients.iter().filter_map(Record::command_client);
-        let latencies = clients.map(CommandClient::write_latency);
-        latencies.max().unwrap_or_default()
-    }
-
-    pub(super) fn certain_failure(&self) -> Option<String> {
-        self.clients.iter().find_map(|record| {
-            let why = record.command_client()?.certain_failure()?;
-            Some(format!("workload {}: {why}", record.name()))
         })
     }
 }

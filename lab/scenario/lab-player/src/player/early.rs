@@ -7,22 +7,11 @@
 use std::collections::BTreeSet;
 
 use base::Timestamp;
-use lab_file::model::{ClockStart, Expectation, Mode, Step, StepKind};
+use lab_file::model::{Claim, ClockStart, Expectation, Mode, Step, StepKind};
 use lab_session::claims::{Mismatch, Truth};
 
-use super::Player;
-use super::client_limit::is_client_limit;
-use super::facts::Facts;
+use super::testbed::{Testbed, between_polls};
 use super::watch::Watch;
-
-/// The latest fault, action or end of a wait.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct ClockEvent {
-    /// Tells the events of one instant apart.
-    number: usize,
-    /// Its row in the report.
-    row: Option<usize>,
-}
 
 /// What is known of an expectation that the scenario has not reached.
 #[derive(Debug)]
@@ -74,8 +63,8 @@ impl Early {
         }
     }
 
-    fn check_deadline(&mut self, facts: &mut Facts<'_>) {
-        let (timing, now) = (self.watch.expectation().timing, facts.target.now());
+    fn check_deadline(&mut self, testbed: &mut Testbed<'_>) {
+        let (timing, now) = (self.watch.expectation().timing, testbed.target.now());
         let is_once = timing.mode == Mode::Once && timing.held_for.is_none();
         let passed = self.limit().filter(|it| *it <= now);
         let is_open = matches!(
@@ -85,57 +74,60 @@ impl Early {
         if !is_open || (!is_once && passed.is_none()) {
             return;
         }
-        self.progress = match (self.watch.check_in_passing(facts), passed) {
+        self.progress = match (self.watch.check_in_passing(testbed), passed) {
             (Ok(()), _) if matches!(self.progress, Progress::Leftover) => return,
             (Err(_), None) => Progress::Counting,
             (Ok(()), _) if is_once => Progress::Seen,
-            (Err(why), Some(limit)) if facts.target.observed_at() >= limit => Progress::Missed(why),
-            (Err(_), Some(_)) => Progress::Missed(super::polled::between_polls()),
+            (Err(why), Some(limit)) if testbed.target.observed_at() >= limit => {
+                Progress::Missed(why)
+            }
+            (Err(_), Some(_)) => Progress::Missed(between_polls()),
             _ => return,
         };
     }
 }
 
-impl Player<'_> {
-    /// Notes that the step of a row restarts the clock of the expectations after it.
-    pub(super) fn restart_clock(&mut self, row: Option<usize>) {
-        self.clock = ClockEvent {
-            number: self.clock.number + 1,
-            row,
-        };
-    }
+/// The expectations whose clock runs, each at most once, until their steps take them.
+#[derive(Default)]
+pub(super) struct EarlyWatches {
+    open: Vec<Early>,
+}
 
+impl EarlyWatches {
     /// Starts the clocks of the expectations among the parts of a step that begins now.
-    pub(super) fn start_step_clocks(&mut self, parts: &[Step]) {
+    pub(super) fn start_step_clocks(&mut self, testbed: &mut Testbed<'_>, parts: &[Step]) {
         for part in parts {
             if let StepKind::Expect(all) = &part.kind {
                 let own = all.iter().filter(|it| it.clock == ClockStart::Step);
-                own.for_each(|it| self.add_early(it, None));
+                own.for_each(|it| self.add(testbed, it, None));
             }
         }
     }
 
-    /// Starts, or starts again, the clocks of the expectations after the latest [`ClockEvent`].
-    pub(super) fn start_clocks(&mut self, next: &[&Expectation]) {
+    /// Starts, or starts again, the clocks of the expectations after the row `started_by`.
+    pub(super) fn start_clocks(
+        &mut self,
+        testbed: &mut Testbed<'_>,
+        next: &[&Expectation],
+        started_by: Option<usize>,
+    ) {
         let mut ids = BTreeSet::from_iter(next.iter().map(|it| id_of(it)));
-        self.early.retain(|it| !ids.contains(&it.id));
+        self.open.retain(|it| !ids.contains(&it.id));
         for expectation in next.iter().filter(|it| ids.remove(&id_of(it))) {
-            self.add_early(expectation, self.clock.row);
+            self.add(testbed, expectation, started_by);
         }
     }
 
     /// Begins to watch expectations before which only other expectations are left.
-    pub(super) fn watch_together(&mut self, next: &[&Expectation]) {
-        let mut started = BTreeSet::from_iter(self.early.iter().map(|it| it.id));
+    pub(super) fn watch_together(&mut self, testbed: &mut Testbed<'_>, next: &[&Expectation]) {
+        let mut started = BTreeSet::from_iter(self.open.iter().map(|it| it.id));
         for expectation in next.iter().filter(|it| started.insert(id_of(it))) {
-            self.add_early(expectation, None);
+            self.add(testbed, expectation, None);
         }
-        let (now, ids) = (
-            self.now(),
-            BTreeSet::from_iter(next.iter().map(|it| id_of(it))),
-        );
+        let now = testbed.now();
+        let ids = BTreeSet::from_iter(next.iter().map(|it| id_of(it)));
         let is_new = |it: &&mut Early| it.is_next_since.is_none() && ids.contains(&it.id);
-        for early in self.early.iter_mut().filter(is_new) {
+        for early in self.open.iter_mut().filter(is_new) {
             early.is_next_since = Some(now);
             if matches!(early.progress, Progress::Leftover) {
                 early.progress = Progress::Counting;
@@ -148,11 +140,16 @@ impl Player<'_> {
         }
     }
 
-    fn add_early(&mut self, expectation: &Expectation, started_by: Option<usize>) {
-        if self.can_evaluate(&expectation.claim).is_err() {
+    fn add(
+        &mut self,
+        testbed: &mut Testbed<'_>,
+        expectation: &Expectation,
+        started_by: Option<usize>,
+    ) {
+        if testbed.can_evaluate(&expectation.claim).is_err() {
             return;
         }
-        let (began, clock, mut watched) = (self.now(), expectation.clock, expectation.clone());
+        let (began, clock, mut watched) = (testbed.now(), expectation.clock, expectation.clone());
         let covers_action = clock == ClockStart::Step && watched.timing.is_throughout();
         // The time of `for` begins to run when the action has ended.
         watched.timing.always |= covers_action;
@@ -160,8 +157,8 @@ impl Player<'_> {
         let is_leftover = clock == ClockStart::Latest
             && expectation.timing.mode == Mode::Once
             && !expectation.claim.is_event()
-            && watch.check_in_passing(&mut self.facts()).is_ok();
-        self.early.push(Early {
+            && watch.check_in_passing(testbed).is_ok();
+        self.open.push(Early {
             id: id_of(expectation),
             watch,
             progress: match covers_action {
@@ -177,42 +174,45 @@ impl Player<'_> {
     }
 
     /// Checks the claims whose deadline has passed, before the steps of this instant.
-    pub(super) fn check_early_deadlines(&mut self) {
-        let mut all = std::mem::take(&mut self.early);
-        all.iter_mut()
-            .for_each(|it| it.check_deadline(&mut self.facts()));
-        self.early = all;
+    pub(super) fn check_deadlines(&mut self, testbed: &mut Testbed<'_>) {
+        self.open
+            .iter_mut()
+            .for_each(|it| it.check_deadline(testbed));
     }
 
     /// Polls the expectations that are watched in full, after the steps of this instant.
-    pub(super) fn watch_early(&mut self) {
-        let mut all = std::mem::take(&mut self.early);
-        for early in all
+    pub(super) fn poll(&mut self, testbed: &mut Testbed<'_>) {
+        for early in self
+            .open
             .iter_mut()
             .filter(|it| matches!(it.progress, Progress::Watching))
         {
-            if let Some(found) = early.watch.poll(&mut self.facts()) {
-                early.progress = Progress::Decided(self.now(), found);
+            if let Some(found) = early.watch.poll(testbed) {
+                early.progress = Progress::Decided(testbed.now(), found);
             }
         }
-        self.early = all;
     }
 
     /// Returns when one of them has to be checked even if nothing changes.
-    pub(super) fn early_deadline(&self) -> Option<Timestamp> {
-        let deadline = |it: &Early| match it.progress {
-            Progress::Watching => it.watch.deadline(),
-            _ => it.limit().filter(|it| *it > self.now()),
+    pub(super) fn deadline(&self, now: Timestamp) -> Option<Timestamp> {
+        let deadline = |early: &Early| match early.progress {
+            Progress::Watching => early.watch.deadline(),
+            _ => early.limit().filter(|it| *it > now),
         };
-        self.early.iter().filter_map(deadline).min()
+        self.open.iter().filter_map(deadline).min()
     }
 
     /// Takes what is known of an expectation that the scenario has reached.
-    pub(super) fn take_early(&mut self, expectation: &Expectation) -> Option<Early> {
+    pub(super) fn take(&mut self, expectation: &Expectation) -> Option<Early> {
         let place = self
-            .early
+            .open
             .iter()
             .position(|it| it.id == id_of(expectation))?;
-        Some(self.early.remove(place))
+        Some(self.open.remove(place))
     }
+}
+
+/// Returns whether an expectation is checked as a limit on a client's outages.
+pub(super) fn is_client_limit(expectation: &Expectation) -> bool {
+    matches!(expectation.claim, Claim::Workload { .. }) && expectation.timing.mode != Mode::Once
 }

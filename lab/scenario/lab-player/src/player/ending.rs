@@ -1,12 +1,12 @@
-//! The end of a run: waits for the effects of the last steps, and decides the open expectations.
-
-use base::Timestamp;
-use lab_report::report::Verdict;
-use lab_session::settling::Rest;
+//! The methods of [`Player`] that end a run: they wait for the effects of the last steps, and decide
+//! the open expectations.
 
 use std::time::Duration;
 
+use lab_session::settling::Rest;
+
 use super::Player;
+use super::early::EarlyWatches;
 use crate::workload::Record;
 
 /// The interval at which the end condition is polled while nothing changes.
@@ -16,51 +16,56 @@ impl Player<'_> {
     /// Ends the scenario, and passes the `always` expectations that have held throughout. Waits for
     /// running commands and for the final reads of workloads.
     pub(super) fn close(&mut self) {
-        self.end_part();
+        self.rows.end_part();
         self.await_reaction();
         self.await_clients();
         self.roll_back();
         let ended = self.now();
         let mut checks = std::mem::take(&mut self.always);
-        self.each_client(Record::finish);
-        self.clients
+        self.testbed.each_client(Record::finish);
+        self.testbed
+            .clients
             .iter_mut()
-            .for_each(|it| it.finish_outside(self.target));
+            .for_each(|it| it.finish_outside(self.testbed.target));
         loop {
+            self.collect_evidence();
             // The `always` expectations are checked until the run is really over.
-            let is_over = self.has_evidence(ended) && self.clients.iter().all(Record::is_done);
+            let is_over = !self.faults.awaits_evidence(self.now().since(ended))
+                && self.testbed.clients.iter().all(Record::is_done);
             checks.retain_mut(|check| {
                 if is_over {
-                    !check.close(self)
+                    !check.close(&mut self.testbed, &mut self.rows)
                 } else {
-                    !check.poll(self)
+                    !check.poll(&mut self.testbed, &mut self.rows)
                 }
             });
             if (is_over && checks.is_empty()) || !self.goes_on() {
-                checks.retain_mut(|check| !check.close(self));
-                self.each_client(Record::read_back);
-                return self.give_up_evidence();
+                checks.retain_mut(|check| !check.close(&mut self.testbed, &mut self.rows));
+                self.testbed.each_client(Record::read_back);
+                return self
+                    .faults
+                    .give_up_evidence(&mut self.testbed, &mut self.rows);
             }
             // Poll on a timer too, because a client may finish without any observable change in the
             // lab.
-            self.run_to_change(self.now() + CLOSING_POLL);
-            self.run_clients();
+            self.testbed.run_to_change(self.now() + CLOSING_POLL);
+            self.testbed.run_clients();
         }
     }
 
     /// Lets the cluster react to the last steps, for as long as a verdict depends on that.
     fn await_reaction(&mut self) {
-        self.early.clear();
+        self.early = EarlyWatches::default();
         if let Some(downtime) = &mut self.downtime
-            && let Some(world) = self.target.world()
+            && let Some(world) = self.testbed.target.world()
         {
             downtime.check(world);
         }
-        if self.target.lab().awaits_timed_faults {
+        if self.testbed.target.lab().awaits_timed_faults {
             self.watch_while(|player| {
                 player
                     .is_open()
-                    .then(|| player.facts().unsettled_until(Rest::Final))?
+                    .then(|| player.testbed.unsettled_until(Rest::Final))?
             });
         }
         self.watch_while(|player| player.needs_time().then(|| player.now() + CLOSING_POLL));
@@ -68,11 +73,12 @@ impl Player<'_> {
 
     /// Gives the modelled clients a turn on the settled cluster, and decides their limits.
     fn await_clients(&mut self) {
-        if self.is_open() && self.clients.iter().any(Record::is_modelled) {
-            self.watch_while(|player| player.target.unsettled_until(Rest::Settled));
+        if self.is_open() && self.testbed.clients.iter().any(Record::is_modelled) {
+            self.watch_while(|player| player.testbed.target.unsettled_until(Rest::Settled));
             let settled_at = self.now();
             self.watch_while(|player| {
                 let waits = player
+                    .testbed
                     .clients
                     .iter()
                     .any(|it| it.is_modelled() && it.tried_at() < settled_at);
@@ -80,43 +86,56 @@ impl Player<'_> {
             });
         }
         self.measure_failed_limits();
-        self.end_client_limits();
+        self.client_limits
+            .end_run(self.now(), self.rows.first_failure.is_some());
         self.watch_while(|player| {
-            player.awaits_client_limits(&(0..usize::MAX));
-            player.client_limit_deadline()
+            player
+                .client_limits
+                .awaits(&mut player.testbed, &mut player.rows, &(0..usize::MAX));
+            player.client_limits.deadline()
         });
         self.measure_failed_limits();
-        self.warn_of_uncovered_outages();
+        if !self.rows.taken_over {
+            self.client_limits
+                .warn_of_uncovered_outages(&self.testbed.clients, &mut self.rows);
+        }
     }
 
-    /// Lets time pass with all background checks, while `next_check` returns when to ask it again.
-    pub(super) fn watch_while(
-        &mut self,
-        mut next_check: impl FnMut(&mut Self) -> Option<Timestamp>,
-    ) {
-        while let Some(next) = next_check(self) {
-            if !self.goes_on() {
-                return self.abandon_checks();
+    /// Plays the outages that have failed a limit to their end, and reports length and cause.
+    fn measure_failed_limits(&mut self) {
+        for limit in self.client_limits.failed(&self.rows) {
+            if !self.rows.taken_over {
+                let mut wait = limit.outage_wait();
+                self.watch_while(|player| wait(&mut player.testbed));
             }
-            let limit = self.watch_deadline().into_iter().fold(next, Ord::min);
-            self.run_to_change(limit.max(self.now()));
-            self.watch_all();
-            self.collect_evidence();
+            if let Some(why) = limit.failure(&self.testbed.clients, self.hides_causes) {
+                self.rows.steps[limit.row].detail = Some(why);
+            }
         }
     }
 
-    fn abandon_checks(&mut self) {
-        let always = self.always.drain(..).map(|it| it.row);
-        let limits = self.client_limits.drain(..).map(|it| it.row);
-        for row in always.chain(limits).collect::<Vec<_>>() {
-            let why = "the run ended before the cluster had settled".to_owned();
-            self.decide(row, Verdict::Inconclusive, Some(why));
+    /// Decides the `always` expectations of a real cluster, and has it undo the steps. The clients'
+    /// final reads come afterwards, so that they show what the rollback has lost.
+    fn roll_back(&mut self) {
+        if self.testbed.target.workstation().is_none() {
+            return;
         }
+        let mut checks = std::mem::take(&mut self.always);
+        loop {
+            checks.retain_mut(|check| !check.close(&mut self.testbed, &mut self.rows));
+            if checks.is_empty() || !self.goes_on() {
+                break;
+            }
+            self.testbed.run_to_change(self.now() + CLOSING_POLL);
+            self.testbed.run_clients();
+        }
+        let has_passed = !self.rows.steps.iter().any(|row| row.verdict.is_problem());
+        self.testbed.roll_back(has_passed);
     }
 
     /// Returns whether more time can still change the verdict of the scenario.
     fn is_open(&self) -> bool {
-        self.first_failure.is_none() && !self.taken_over
+        self.rows.first_failure.is_none() && !self.rows.taken_over
     }
 
     fn needs_time(&mut self) -> bool {
@@ -125,6 +144,7 @@ impl Player<'_> {
         let is_watched = !self.always.is_empty() || downtime.is_some();
         let is_open = is_watched && self.is_open();
         is_open
-            && (downtime.is_some_and(|it| it.is_undecided(now)) || self.target.reaction().is_some())
+            && (downtime.is_some_and(|it| it.is_undecided(now))
+                || self.testbed.target.reaction().is_some())
     }
 }

@@ -6,12 +6,11 @@ use base::Timestamp;
 use lab_backend::shell::{Command, CommandId, End, MESSAGE_BYTES, Shell};
 use lab_environment::net::Station;
 use lab_file::model::{DrillCommand, EXEC_TIMEOUT, Selector};
-use lab_report::report::Verdict;
 use lab_session::ClusterUnderTest;
 use lab_session::claims::Found;
+use lab_session::session::Unfit;
 
-use super::Player;
-use super::task::verdict_of;
+use super::decision::Decision;
 
 /// The interval at which an expectation's command is rerun, since no event tells the lab that the
 /// result would differ.
@@ -30,8 +29,9 @@ pub(super) struct Run {
 impl Run {
     fn start(
         target: &mut dyn ClusterUnderTest,
-        machines: Result<Vec<Station>, String>,
-        (line, exit): (&str, i32),
+        machines: Result<Vec<Station>, Unfit>,
+        line: &str,
+        exit: i32,
         timeout: Duration,
     ) -> Self {
         let command = Command {
@@ -39,7 +39,7 @@ impl Run {
             timeout,
             output_max: MESSAGE_BYTES,
         };
-        let failures = machines.as_ref().err().into_iter().cloned().collect();
+        let failures = Vec::from_iter(machines.as_ref().err().map(Unfit::to_string));
         let started = target.now();
         let start = |machine: Station| {
             let name = target.plan().names.of_machine(machine.0.into());
@@ -54,10 +54,8 @@ impl Run {
     }
 
     pub(super) fn of_drill(target: &mut dyn ClusterUnderTest, command: &DrillCommand) -> Self {
-        let machines = target
-            .command_machines(&command.nodes, true)
-            .map_err(|why| why.to_string());
-        Self::start(target, machines, (&command.line, 0), command.timeout)
+        let machines = target.command_machines(&command.nodes, true);
+        Self::start(target, machines, &command.line, 0, command.timeout)
     }
 
     /// Returns the result once the command has finished on all machines.
@@ -78,35 +76,27 @@ impl Run {
         })
     }
 
-    /// Starts the command of a `do: exec` step that has this row of the report. Returns `None` if
-    /// the command cannot run, after writing that verdict into the row.
+    /// Starts the command of a `do: exec` step.
     pub(super) fn of_action(
-        player: &mut Player<'_>,
-        row: usize,
-        (nodes, line, timeout): (&Selector, &str, Option<Duration>),
-    ) -> Option<Self> {
-        let able = player.target.can_run_commands().map_err(Into::into);
-        match able.and_then(|()| player.target.command_machines(nodes, false)) {
-            Ok(machines) => {
-                let timeout = timeout.unwrap_or(EXEC_TIMEOUT);
-                Some(Self::start(player.target, Ok(machines), (line, 0), timeout))
-            }
-            Err(why) => {
-                player.decide(row, verdict_of(&why), Some(why.to_string()));
-                None
-            }
-        }
+        target: &mut dyn ClusterUnderTest,
+        nodes: &Selector,
+        line: &str,
+        timeout: Option<Duration>,
+    ) -> Result<Self, Unfit> {
+        target.can_run_commands()?;
+        let machines = target.command_machines(nodes, false)?;
+        Ok(Self::start(
+            target,
+            Ok(machines),
+            line,
+            0,
+            timeout.unwrap_or(EXEC_TIMEOUT),
+        ))
     }
 
-    /// Decides the row of `do: exec` once the command has finished; returns whether it has.
-    pub(super) fn poll_action(&mut self, player: &mut Player<'_>, row: usize) -> bool {
-        let shell = player.target.shell();
-        match shell.and_then(|it| self.poll(it)) {
-            None => return false,
-            Some(Ok(())) => player.decide(row, Verdict::Passed, None),
-            Some(Err(why)) => player.decide(row, Verdict::Failed, Some(why)),
-        }
-        true
+    /// Returns how the step of the command ends, once that has finished.
+    pub(super) fn decision(&mut self, target: &mut dyn ClusterUnderTest) -> Option<Decision> {
+        Some(Decision::failed_if(self.poll(target.shell()?)?.err()))
     }
 }
 
@@ -198,9 +188,7 @@ impl Probe {
         };
         let timeout = self.timeout.unwrap_or(allowed.max(EXEC_TIMEOUT));
         let machines = target.command_machines(&self.nodes, true);
-        let machines = machines.map_err(|why| why.to_string());
-        let command = (self.line.as_str(), self.exit);
-        let run = Run::start(target, machines, command, timeout);
+        let run = Run::start(target, machines, &self.line, self.exit, timeout);
         self.runs.push(run);
         self.last_start = Some(now);
     }

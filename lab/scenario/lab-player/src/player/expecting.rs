@@ -8,8 +8,8 @@ use lab_session::claims::Emulated;
 use lab_session::session::Session;
 
 use super::caveat::{Caveat, NEVER_SETTLES};
-use super::facts::Facts;
 use super::summary::is_wanted;
+use super::testbed::Testbed;
 use super::watch::Watch;
 
 /// Expectations that are checked concurrently.
@@ -42,15 +42,11 @@ impl Expecting {
     /// Checks the undecided expectations; returns the verdict once all are decided.
     pub fn poll(&mut self, session: &mut Session) -> Option<Response> {
         let took = Millis::from(session.world().now().since(self.began));
-        let clients = &[];
-        let mut facts = Facts {
-            target: &mut Emulated(session),
-            clients,
-            log: None,
-        };
+        let mut target = Emulated(session);
+        let mut testbed = Testbed::new(&mut target);
         for (result, watch) in &mut self.all {
             if let Some(open) = watch
-                && let Some(found) = open.poll(&mut facts)
+                && let Some(found) = open.poll(&mut testbed)
             {
                 let is_undecided = open.caveat == Some(Caveat::HeavyLoss);
                 (result.verdict, result.detail) = match found {

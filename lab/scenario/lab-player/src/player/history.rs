@@ -11,13 +11,15 @@ use lab_report::report::clients::ClientTimeline;
 use lab_report::report::{self, MeasuredLimit, RunReport, Verdict};
 use lab_session::Session;
 use lab_session::claims::Emulated;
-use lab_session::operation::Underway;
-use lab_session::session::Injection;
 use lab_session::settling::Rest;
 
+use super::answers::Unawaited;
 use super::ending::CLOSING_POLL;
-use super::task::begin;
-use super::{Downtime, Nobody, OpenTicket, Played, Player, Watcher};
+use super::faults::Faults;
+use super::rows::DisruptiveRow;
+use super::testbed::timelines;
+use super::{Downtime, Player, Watcher};
+use crate::ticket::OpenTicket;
 use crate::workload::{AddedClients, Record};
 
 /// The longest wait for the cluster to settle.
@@ -27,15 +29,15 @@ const OPERATION_MAX: Duration = Duration::from_secs(180);
 /// The longest wait for the clients to ask the settled cluster.
 const TURN_MAX: Duration = Duration::from_secs(5);
 
-/// What has been played of a run; the fields are those of the player.
+/// What has been played of a run; the fields are lent to a player for each call.
 #[derive(Clone, Debug, Default)]
 pub struct History {
     rows: Vec<report::Step>,
     limits: Vec<MeasuredLimit>,
+    disruptions: Vec<DisruptiveRow>,
     downtime: Option<Downtime>,
-    awaited: Vec<(usize, Injection)>,
-    disruptions: Vec<(usize, Timestamp)>,
-    unawaited: Vec<(usize, Underway)>,
+    faults: Faults,
+    unawaited: Unawaited,
     clients: Vec<Record>,
     added: Option<AddedClients>,
     ticket: Option<OpenTicket>,
@@ -102,13 +104,13 @@ impl History {
             ..Self::default()
         };
         history.play(session, watch, |player| {
-            player.taken_over = false;
-            player.create_clients(lab);
+            player.rows.taken_over = false;
+            player.testbed.create_clients(lab);
             player.play_steps(lab, until);
             let is_open = |row: &&mut report::Step| {
                 row.verdict == Verdict::Inconclusive && row.detail.is_none()
             };
-            for row in player.rows.iter_mut().filter(is_open) {
+            for row in player.rows.steps.iter_mut().filter(is_open) {
                 row.detail = Some("somebody took over before this was decided".to_owned());
             }
         });
@@ -127,17 +129,23 @@ impl History {
         self.play(session, watch, |player| {
             let limit = player.now() + SETTLE_MAX;
             player.watch_while(|player| {
-                let open = player.unawaited.last().map(|it| player.rows[it.0].at);
+                let open = player
+                    .unawaited
+                    .last_row()
+                    .map(|row| player.rows.steps[row].at);
                 let open = open.map(|it| Timestamp::ZERO + it.duration() + OPERATION_MAX);
-                let next = player.target.unsettled_until(Rest::Recovered);
+                let next = player.testbed.target.unsettled_until(Rest::Recovered);
                 let next = next.or(open.filter(|it| player.now() < *it))?;
                 (player.now() < limit).then(|| next.min(limit))
             });
             let settled_at = player.now();
             player.watch_while(|player| {
-                let mut clients = player.clients.iter().filter(|it| it.is_modelled());
+                let mut clients = player.testbed.clients.iter().filter(|it| it.is_modelled());
                 let waits = clients.any(|it| it.tried_at() < settled_at)
-                    || player.added_due().is_some_and(|it| it <= settled_at);
+                    || player
+                        .testbed
+                        .added_due()
+                        .is_some_and(|it| it <= settled_at);
                 (waits && player.now() < settled_at + TURN_MAX).then(|| player.now() + CLOSING_POLL)
             });
         });
@@ -153,14 +161,14 @@ impl History {
         let first = self.rows.len();
         self.play(session, watch, |player| {
             for step in steps {
-                let mut task = begin(step, player);
-                player.watch_while(|player| match task.poll(player) {
+                let mut task = player.begin(step);
+                player.watch_while(|player| match player.poll(&mut task) {
                     true => None,
                     false => Some(task.deadline().unwrap_or(player.now() + CLOSING_POLL)),
                 });
                 player.watch_all();
                 player.collect_evidence();
-                if player.rows[first..]
+                if player.rows.steps[first..]
                     .iter()
                     .any(|it| it.verdict.is_problem())
                 {
@@ -202,17 +210,14 @@ impl History {
     /// Ends the lab at once, and reports the run.
     pub fn report(mut self, session: &mut Session) -> RunReport {
         let (lab, seed) = (session.lab().clone(), self.seed);
-        let played = {
-            let (mut target, mut pupil) = (Emulated(session), Nobody);
-            let (progress, watch): (_, &mut Watcher<'_>) =
-                (&mut |_: &report::Step| {}, &mut |_| true);
-            let mut player = Player::new(&mut target, (progress, watch, &mut pupil));
-            self.exchange(&mut player);
-            player.each_client(Record::read_back);
-            player.give_up_evidence();
-            Played::of(player)
-        };
-        played.report(session, &lab, seed)
+        let mut target = Emulated(session);
+        let mut player = Player::new(&mut target);
+        self.exchange(&mut player);
+        player.testbed.each_client(Record::read_back);
+        player
+            .faults
+            .give_up_evidence(&mut player.testbed, &mut player.rows);
+        player.into_played().report(session, &lab, seed)
     }
 
     /// Lends the state to a player.
@@ -222,38 +227,30 @@ impl History {
         watch: &mut Watcher<'_>,
         part: impl FnOnce(&mut Player<'_>),
     ) {
-        let (mut target, mut pupil) = (Emulated(session), Nobody);
-        let mut progress = |_: &report::Step| {};
-        let mut player = Player::new(&mut target, (&mut progress, watch, &mut pupil));
-        player.taken_over = true;
+        let mut ticket = self.ticket.take();
+        let mut target = Emulated(session);
+        let mut player = Player::new(&mut target);
+        player.watch = watch;
+        player.testbed.bystander = ticket.as_mut().map(|it| it as _);
+        player.rows.taken_over = true;
         self.exchange(&mut player);
         part(&mut player);
         player.call_watcher();
         self.exchange(&mut player);
+        self.ticket = ticket;
     }
 
     fn exchange(&mut self, player: &mut Player<'_>) {
-        swap(&mut self.rows, &mut player.rows);
-        swap(&mut self.limits, &mut player.limits);
+        swap(&mut self.rows, &mut player.rows.steps);
+        swap(&mut self.limits, &mut player.rows.limits);
         swap(&mut self.downtime, &mut player.downtime);
-        swap(&mut self.awaited, &mut player.awaited);
-        swap(&mut self.disruptions, &mut player.disruptions);
+        swap(&mut self.faults, &mut player.faults);
+        swap(&mut self.disruptions, &mut player.rows.disruptions);
         swap(&mut self.unawaited, &mut player.unawaited);
-        swap(&mut self.clients, &mut player.clients);
-        swap(&mut self.added, &mut player.added);
-        swap(&mut self.ticket, &mut player.ticket);
-        swap(&mut self.seed, &mut player.seed);
+        swap(&mut self.clients, &mut player.testbed.clients);
+        swap(&mut self.added, &mut player.testbed.added);
+
+        swap(&mut self.seed, &mut player.testbed.seed);
         swap(&mut self.began, &mut player.began);
     }
-}
-
-/// Returns the timelines of a lab's own clients, and then of the added ones.
-pub(super) fn timelines(
-    own: &[Record],
-    added: Option<&AddedClients>,
-    world: &dyn lab_backend::Backend,
-) -> Vec<ClientTimeline> {
-    let own = own.iter().map(|it| it.timeline(world));
-    let added = added.into_iter().flat_map(|it| it.timelines(world));
-    own.chain(added).collect()
 }

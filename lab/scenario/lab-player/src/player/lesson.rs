@@ -4,12 +4,11 @@ use base::NodeId;
 use lab_backend::observation::NodeSeen;
 use lab_environment::RunState;
 use lab_file::Position;
-use lab_file::model::{Answer, Ending, Question, Selector, Step, StepKind};
+use lab_file::model::{Ending, Step, StepKind};
 use lab_report::report::Answered;
-use lab_session::session::{Session, Unfit};
+use lab_session::session::Session;
 
-use super::action::action_text;
-use super::{Player, grading};
+use super::rows::action_text;
 
 /// The student who answers the questions while a lab is played.
 pub trait Pupil {
@@ -97,15 +96,6 @@ pub fn ahead(steps: &[Step]) -> Vec<String> {
     steps.iter().flat_map(of_step).collect()
 }
 
-/// Returns the actions of a step, which are the model answer to its task.
-fn commands(step: &Step) -> String {
-    if let StepKind::Do(..) = step.kind {
-        return ahead(std::slice::from_ref(step)).concat();
-    }
-    let inner = step.kind.inner().iter().map(commands);
-    Vec::from_iter(inner.filter(|commands| !commands.is_empty())).join("; ")
-}
-
 /// Returns a line for each node, with its groups, and one for the votes.
 #[must_use]
 pub fn picture(session: &Session) -> Vec<String> {
@@ -137,86 +127,4 @@ pub fn picture(session: &Session) -> Vec<String> {
         format!("votes: {} of {}, {} needed", it.have, it.total, it.needed)
     });
     seen.nodes.iter().map(line).chain([votes]).collect()
-}
-
-impl Player<'_> {
-    /// Asks the question of a step. Returns the student's answer and, for a task, whether it was
-    /// achieved.
-    pub(super) fn put(&mut self, step: &Step, question: &Question) -> (Option<String>, bool) {
-        self.call_watcher();
-        let mut asking = Asking {
-            step: step.name.as_deref(),
-            ahead: Vec::new(),
-            text: &question.text,
-            options: &question.options,
-            hint: question.hint.as_deref(),
-            picture: self.target.session().map(picture).unwrap_or_default(),
-        };
-        if let Answer::Task(_) = question.answer {
-            let attempt = self.pupil.attempt(&asking, question.position);
-            return attempt.map_or((None, false), |it| (Some(it.commands), it.is_done));
-        }
-        asking.ahead = ahead(std::slice::from_ref(step));
-        (self.pupil.ask(&asking), false)
-    }
-
-    /// Grades the student's answer against the current state.
-    ///
-    /// `holds` is the result of a question that asks whether something holds.
-    ///
-    /// # Errors
-    /// The right answer cannot be known now.
-    pub(super) fn answered(
-        &mut self,
-        step: &Step,
-        question: &Question,
-        (given, is_done): (Option<String>, bool),
-        holds: bool,
-    ) -> Result<Answered, Unfit> {
-        let given_answer = given.as_deref();
-        let (answer, right) = match &question.answer {
-            Answer::Text(words) => {
-                let grade = |it| grading::words(it, words, &question.text, &question.options);
-                (words.clone(), given_answer.and_then(grade))
-            }
-            Answer::Task(_) => (commands(step), Some(is_done)),
-            Answer::Holds(_) => {
-                let right = given_answer.and_then(|it| grading::truth(it, holds));
-                ((if holds { "yes" } else { "no" }).to_owned(), right)
-            }
-            Answer::Nodes(selector) => self.answered_nodes(selector, given_answer)?,
-        };
-        Ok(Answered {
-            answer,
-            right: given_answer.map(|_| right == Some(true)),
-            undecided: given_answer.is_some() && right.is_none(),
-            given,
-        })
-    }
-
-    /// Returns the nodes that a selector picks now, and whether `given_answer` names them.
-    fn answered_nodes(
-        &mut self,
-        selector: &Selector,
-        given_answer: Option<&str>,
-    ) -> Result<(String, Option<bool>), Unfit> {
-        let nodes = match self.target.select(selector) {
-            Err(Unfit::PicksNothing(_)) => Vec::new(),
-            nodes => nodes?,
-        };
-        let names = &self.target.plan().names;
-        let names: Vec<String> = nodes.iter().map(|node| names.of_node(*node)).collect();
-        let members = self.target.lab().nodes.iter().map(|it| grading::Member {
-            name: &it.name,
-            site: it.site.as_deref(),
-        });
-        let is_member = |it: &grading::Member<'_>| {
-            let mut members = self.target.lab().cluster.members.iter().chain(&names);
-            members.any(|name| name == it.name)
-        };
-        let members: Vec<_> = members.filter(is_member).collect();
-        let right = given_answer.and_then(|it| grading::nodes(it, selector, &names, &members));
-        let answer = Some(names.join(", ")).filter(|it| !it.is_empty());
-        Ok((answer.unwrap_or_else(|| "none".to_owned()), right))
-    }
 }

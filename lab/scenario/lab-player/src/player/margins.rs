@@ -8,43 +8,41 @@ use lab_backend::backend::Backend;
 use lab_backend::millis::Millis;
 use lab_file::model::Claim;
 use lab_report::assumed::assumed_of_all;
-use lab_report::report::{LimitKind, MeasuredLimit};
+use lab_report::report::{LimitKind, MeasuredLimit, Step};
 
-use super::Player;
 use super::watch::Watch;
 
-impl Player<'_> {
-    /// Notes how the `within` of a decided expectation was met.
-    pub(super) fn note_deadline(&mut self, row: usize, watch: &Watch, holds: bool) {
-        let expectation = watch.expectation();
-        let (Some(within), Some(world)) = (expectation.timing.within, self.target.world()) else {
-            return;
-        };
-        let began = watch.deadline_began();
-        let measured = match holds {
-            true if expectation.timing.mode == lab_file::model::Mode::Once => {
-                Some(world.now().since(began).min(within))
-            }
-            true => watch.true_after(),
-            // It has failed for another reason than time.
-            false if world.now() < began + within => return,
-            false => None,
-        };
-        if holds && measured.is_none() {
-            return;
+/// Returns how the `within` of a decided expectation was met, if time was what decided it.
+pub(super) fn measure_deadline(
+    row: &Step,
+    watch: &Watch,
+    holds: bool,
+    world: &dyn Backend,
+) -> Option<MeasuredLimit> {
+    let expectation = watch.expectation();
+    let within = expectation.timing.within?;
+    let began = watch.deadline_began();
+    let measured = match holds {
+        true if expectation.timing.mode == lab_file::model::Mode::Once => {
+            Some(world.now().since(began).min(within))
         }
-        let period = began..began + measured.unwrap_or(within);
-        let is_of_node = matches!(expectation.claim, Claim::Node { .. });
-        let assumed = match holds {
-            true => assumed_of_all(&world.log, &world.plan, period.clone()),
-            false => unfinished_start(world, is_of_node, &period),
-        };
-        self.limits.push(MeasuredLimit {
-            place: Some(self.rows[row].place()),
-            assumed: Millis::nonzero(assumed),
-            ..MeasuredLimit::new(LimitKind::Within, within, measured, period)
-        });
-    }
+        true => Some(watch.true_after()?),
+        // It has failed for another reason than time.
+        false if world.now() < began + within => return None,
+        false => None,
+    };
+
+    let period = began..began + measured.unwrap_or(within);
+    let is_of_node = matches!(expectation.claim, Claim::Node { .. });
+    let assumed = match holds {
+        true => assumed_of_all(&world.log, &world.plan, period.clone()),
+        false => unfinished_start(world, is_of_node, &period),
+    };
+    Some(MeasuredLimit {
+        place: Some(row.place()),
+        assumed: Millis::nonzero(assumed),
+        ..MeasuredLimit::new(LimitKind::Within, within, measured, period)
+    })
 }
 
 /// Returns the length of a period whose deadline has passed while the cluster was still starting

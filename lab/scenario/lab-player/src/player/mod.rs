@@ -3,73 +3,82 @@
 //! Steps run in order. A fault step returns at once, and an action step when the action has ended
 //! or was accepted. Expectations wait as their timing keys specify; those with `always` are checked
 //! at every change until the end. Each step writes its verdict into a row of the report.
-
-mod action;
-mod asked;
-mod drill_command;
-mod drill_parts;
-mod lost_files;
-mod polled;
-mod rows;
-mod ticket;
+//!
+//! [`Player`] only coordinates: it lets time pass here, takes the steps in `steps`, and ends the run
+//! in `ending`; `history` drives it for a user. The other modules do not know it:
+//!
+//! | module | state |
+//! | --- | --- |
+//! | `testbed` | the cluster with its clients |
+//! | `rows` | the report so far |
+//! | `task` | the steps that are under way |
+//! | `faults` | the faults that have not been seen to hit |
+//! | `answers` | the operations that have not ended |
+//! | `early` | the expectations whose clock runs before their step |
+//! | `client_limit`, `downtime` | the limits on outages |
 
 mod answers;
+mod asked;
 mod caveat;
 mod check;
-
 mod client_limit;
-mod leftover;
-mod start;
-
 mod crash_states;
+mod decision;
 mod downtime;
 mod drill;
+mod drill_parts;
 mod early;
 mod ending;
-mod evidence;
 mod exec;
 mod expecting;
-mod facts;
 mod failover;
 mod faults;
 mod grading;
 mod history;
+mod leftover;
 mod lesson;
 mod limits;
+mod lost_files;
 mod margins;
-
-mod sequence;
+mod polled;
+mod rows;
 mod shutdown;
+mod start;
 mod step_log;
+mod steps;
 mod summary;
 mod task;
+mod testbed;
 mod watch;
 
 use std::time::Duration;
 
 use base::Timestamp;
-use lab_backend::backend::{Backend, Stop, Unable};
-use lab_file::model::{Claim, Lab, Start};
-use lab_report::report::crash::CrashState;
-use lab_report::report::{MeasuredLimit, RunReport, Step};
-use lab_session::ClusterUnderTest;
+use lab_backend::backend::{Backend, Stop};
+use lab_file::model::{self, Lab, Start};
+use lab_report::report::{RunReport, Step};
 use lab_session::claims::Emulated;
-use lab_session::operation::Underway;
-use lab_session::session::Session;
+use lab_session::{ClusterUnderTest, Session};
 
 use crate::workload::{AddedClients, Record};
-
+use answers::Unawaited;
 use check::Check;
-pub use downtime::{Downtime, RoleOutage};
-pub use expecting::Expecting;
-use facts::Facts;
-pub use history::History;
-pub use lesson::{Asking, Attempt, Nobody, Pupil, ahead, picture};
+use client_limit::ClientLimits;
+use decision::Decision;
+use early::EarlyWatches;
+use faults::Faults;
+use rows::Rows;
 use step_log::StepLog;
-pub use summary::Played;
 use summary::is_wanted;
 use task::Task;
-pub use ticket::OpenTicket;
+use testbed::{Testbed, timelines};
+
+pub use downtime::{Downtime, RoleOutage};
+pub use expecting::Expecting;
+pub use history::History;
+pub use lesson::{Asking, Attempt, Nobody, Pupil, ahead, picture};
+pub use summary::Played;
+pub(crate) use testbed::Bystander;
 
 /// How long a lab without a scenario is watched.
 const WITHOUT_SCENARIO: Duration = Duration::from_secs(300);
@@ -90,7 +99,7 @@ pub fn play_watched(
     progress: &mut dyn FnMut(&Step),
     watch: &mut Watcher<'_>,
 ) -> RunReport {
-    play_all(session, seed, None, (progress, watch, &mut Nobody))
+    play_all(session, seed, None, progress, watch, &mut Nobody)
 }
 
 /// Plays like [`play_watched`], for the console: the report has what each role gives a client.
@@ -103,31 +112,39 @@ pub fn play_shown(
     progress: &mut dyn FnMut(&Step),
     watch: &mut Watcher<'_>,
 ) -> RunReport {
-    play_all(session, seed, Some(until), (progress, watch, &mut Nobody))
+    play_all(session, seed, Some(until), progress, watch, &mut Nobody)
 }
 
 /// Plays like [`play_in`], and asks `pupil` the questions of the steps.
 #[must_use]
 pub fn play_lesson(session: &mut Session, seed: u64, pupil: &mut dyn Pupil) -> RunReport {
-    play_all(session, seed, None, (&mut |_| {}, &mut |_| true, pupil))
+    play_all(session, seed, None, &mut |_| {}, &mut |_| true, pupil)
 }
 
 fn play_all(
     session: &mut Session,
     seed: u64,
     shown_until: Option<Timestamp>,
-    (progress, watch, pupil): Audience<'_>,
+    progress: &mut dyn FnMut(&Step),
+    watch: &mut Watcher<'_>,
+    pupil: &mut dyn Pupil,
 ) -> RunReport {
     let lab = session.lab().clone();
     let _span = tracing::info_span!("run", lab = %lab.name, seed).entered();
     let mut target = Emulated(session);
-    let mut player = Player::new(&mut target, (progress, watch, pupil));
-    (player.seed, player.added) = (seed, shown_until.map(|_| AddedClients::default()));
-    player.create_clients(&lab);
+    let mut player = Player {
+        watch,
+        pupil,
+        ..Player::new(&mut target)
+    };
+    player.rows.progress = progress;
+    player.testbed.seed = seed;
+    player.testbed.added = shown_until.map(|_| AddedClients::default());
+    player.testbed.create_clients(&lab);
     player.play_steps(&lab, None);
     player.watch_while(|player| shown_until.filter(|it| *it > player.now()));
     player.close();
-    Played::of(player).report(session, &lab, seed)
+    player.into_played().report(session, &lab, seed)
 }
 
 /// Plays the scenario of a session's lab without its workloads, and leaves the lab running. Returns
@@ -135,147 +152,152 @@ fn play_all(
 pub fn prepare(session: &mut Session) -> Vec<Step> {
     let lab = session.lab().clone();
     let mut target = Emulated(session);
-    let audience: Audience<'_> = (&mut |_| {}, &mut |_| true, &mut Nobody);
-    let mut player = Player::new(&mut target, audience);
-    player.log = None;
-    player.play(&lab);
-    Played::of(player).steps
+    let mut player = Player::new(&mut target);
+    player.testbed.log = None;
+    player.play(&lab).steps
 }
 
 /// Plays the scenario of a lab on any target. Its workloads run if that has a workstation.
 pub fn play_on(target: &mut dyn ClusterUnderTest, progress: &mut dyn FnMut(&Step)) -> Played {
-    let (lab, mut pupil) = (target.lab().clone(), Nobody);
-    let watch: &mut Watcher<'_> = &mut |_| true;
-    let mut player = Player::new(target, (progress, watch, &mut pupil));
-    if let Some(machine) = player.target.workstation() {
-        player.clients = lab
+    let lab = target.lab().clone();
+    let mut player = Player::new(target);
+    player.rows.progress = progress;
+    if let Some(machine) = player.testbed.target.workstation() {
+        player.testbed.clients = lab
             .workloads
             .iter()
             .map(|it| Record::on(machine, it))
             .collect();
     }
-    player.play(&lab);
-    Played::of(player)
+    player.play(&lab)
+}
+
+/// Plays steps of a ticket on the settled cluster. A failure names only its symptom.
+pub(crate) fn play_for_ticket(
+    session: &mut Session,
+    steps: &[model::Step],
+    seed: u64,
+    has_clients: bool,
+) -> Played {
+    // A lab without steps would be watched for minutes.
+    let scenario = [
+        steps,
+        &[model::Step::manual(
+            model::StepKind::Run(Duration::ZERO),
+            "",
+        )],
+    ]
+    .concat();
+    let lab = Lab {
+        scenario,
+        start: Start::Settled,
+        ..session.lab().clone()
+    };
+    let mut target = Emulated(session);
+    let mut player = Player::new(&mut target);
+    player.testbed.seed = seed;
+    player.hides_causes = true;
+    if has_clients {
+        player.testbed.create_clients(&lab);
+    }
+    player.play(&lab)
 }
 
 /// A callback that gets the backend after each change, and returns whether to continue.
 pub type Watcher<'a> = dyn FnMut(&dyn Backend) -> bool + 'a;
 
-/// The callbacks of a run: for each step, for each change, and for questions.
-type Audience<'p> = (
-    &'p mut dyn FnMut(&Step),
-    &'p mut Watcher<'p>,
-    &'p mut dyn Pupil,
-);
-
 /// Plays one scenario.
 struct Player<'p> {
-    target: &'p mut dyn ClusterUnderTest,
-    rows: Vec<Step>,
+    testbed: Testbed<'p>,
+    rows: Rows<'p>,
+    faults: Faults,
+    unawaited: Unawaited,
+    early: EarlyWatches,
+    /// The `always` expectations that have held so far.
     always: Vec<Check>,
-    client_limits: Vec<client_limit::ClientLimit>,
-    decided_limits: Vec<client_limit::ClientLimit>,
-    /// The deadlines of the expectations that are decided.
-    limits: Vec<MeasuredLimit>,
-    /// The row of the latest fault, until a check has seen what came of it.
-    unchecked_fault: Option<usize>,
-    /// Set while the faults and actions of parallel steps begin, before their expectations.
-    defers_checks: bool,
-    /// The expectations whose clock has started, and which the scenario has not reached.
-    early: Vec<early::Early>,
-    clock: early::ClockEvent,
-    /// The end of the latest `run`, or of an expectation with `for`.
-    waited_until: Timestamp,
+    client_limits: ClientLimits,
     /// Present if the lab limits the time of failovers.
     downtime: Option<Downtime>,
-    /// The rows of faults that wait for evidence that they have hit their targets.
-    awaited: Vec<(usize, lab_session::session::Injection)>,
-    /// The rows of faults and disruptive actions, with the times at which they began.
-    disruptions: Vec<(usize, Timestamp)>,
-    /// The operations that go on after their steps, each with its row.
-    unawaited: Vec<(usize, Underway)>,
-    /// The row of the first step that has failed.
-    first_failure: Option<usize>,
-    clients: Vec<Record>,
-    /// Present if the run is shown in the console.
-    added: Option<AddedClients>,
-    /// The ticket that a student works on, which has clients of its own.
-    ticket: Option<OpenTicket>,
-    /// The seed that selects the crash states (disk contents after a power loss) to test.
-    seed: u64,
-    /// The first crash state that has failed.
-    crash_state: Option<CrashState>,
-    drill: drill_parts::Parts,
+    /// Set while the faults and actions of parallel steps begin, before their expectations.
+    defers_checks: bool,
     /// Whether a failure names only its symptom, as the test of a ticket does.
     hides_causes: bool,
-    /// The user continues manually, so the scenario is over.
-    taken_over: bool,
     /// When the first step of the scenario could begin.
     began: Timestamp,
-    /// Absent without `-v`, and if the steps only set a lab up: they would bury what follows.
-    log: Option<StepLog>,
-    progress: &'p mut dyn FnMut(&Step),
     watch: &'p mut Watcher<'p>,
     pupil: &'p mut dyn Pupil,
 }
 
 impl<'p> Player<'p> {
-    fn new(target: &'p mut dyn ClusterUnderTest, (progress, watch, pupil): Audience<'p>) -> Self {
-        let log = StepLog::if_enabled();
+    /// Creates a player that nobody watches.
+    fn new(target: &'p mut dyn ClusterUnderTest) -> Self {
+        // The callbacks have no size, so their boxes allocate and leak nothing.
         Self {
-            target,
-            rows: Vec::new(),
+            testbed: Testbed {
+                log: StepLog::if_enabled(),
+                ..Testbed::new(target)
+            },
+            rows: Rows::new(Box::leak(Box::new(|_: &Step| {}))),
+            faults: Faults::default(),
+            unawaited: Unawaited::default(),
+            early: EarlyWatches::default(),
             always: Vec::new(),
-            client_limits: Vec::new(),
-            decided_limits: Vec::new(),
-            limits: Vec::new(),
-            unchecked_fault: None,
-            defers_checks: false,
-            early: Vec::new(),
-            clock: early::ClockEvent::default(),
-            waited_until: Timestamp::ZERO,
+            client_limits: ClientLimits::default(),
             downtime: None,
-            awaited: Vec::new(),
-            disruptions: Vec::new(),
-            unawaited: Vec::new(),
-            first_failure: None,
-            clients: Vec::new(),
-            added: None,
-            ticket: None,
-            seed: 0,
-            crash_state: None,
-            drill: drill_parts::Parts::default(),
+            defers_checks: false,
             hides_causes: false,
-            taken_over: false,
             began: Timestamp::ZERO,
-            log,
-            progress,
-            watch,
-            pupil,
+            watch: Box::leak(Box::new(|_: &dyn Backend| true)),
+            pupil: Box::leak(Box::new(Nobody)),
         }
     }
 
-    fn play(&mut self, lab: &Lab) {
+    fn play(mut self, lab: &Lab) -> Played {
         self.play_steps(lab, None);
         self.close();
+        self.into_played()
+    }
+
+    fn into_played(self) -> Played {
+        let Self { testbed, rows, .. } = self;
+        let world = testbed.target.world();
+        let shown = testbed.added.iter().zip(world);
+        let downtime = self.downtime.iter().zip(world);
+        let pauses = self.client_limits.measured(&testbed, &rows);
+        Played {
+            timelines: shown
+                .flat_map(|(added, world)| timelines(&testbed.clients, Some(added), world))
+                .collect(),
+            outages: downtime
+                .flat_map(|(downtime, world)| downtime.too_long(world))
+                .collect(),
+            steps: rows.steps,
+            began: self.began,
+            clients: testbed.clients,
+            disruptions: rows.disruptions,
+            unchecked_fault: rows.unchecked_fault,
+            crash_state: rows.drill.failed_state,
+            limits: [rows.limits, pauses].concat(),
+            log: testbed.log,
+        }
     }
 
     /// Plays the scenario to its end, or until a user takes over.
     fn play_steps(&mut self, lab: &Lab, takeover: Option<Timestamp>) {
-        if let Some(world) = self.target.world_mut() {
+        if let Some(world) = self.testbed.target.world_mut() {
             let checkers = &mut world.state_mut().checkers;
             checkers.keep(|name| is_wanted(name, &lab.invariants.rules));
             self.downtime = lab.invariants.failover_max.map(Downtime::new);
         }
         if lab.scenario.is_empty() && takeover.is_none() {
             let until = self.now() + WITHOUT_SCENARIO;
-            while self.run_to_change(until) == Stop::Changed && self.goes_on() {
-                self.run_clients();
+            while self.testbed.run_to_change(until) == Stop::Changed && self.goes_on() {
+                self.testbed.run_clients();
             }
             return;
         }
         let mut task = Task::serial(&lab.scenario);
-        if let Some(session) = self.target.session_mut() {
+        if let Some(session) = self.testbed.target.session_mut() {
             session.note_start();
         }
         if lab.start == Start::Settled {
@@ -283,10 +305,10 @@ impl<'p> Player<'p> {
             task = Task::Serial([starting, task].into_iter().collect());
         }
         loop {
-            self.run_clients();
+            self.testbed.run_clients();
             self.collect_evidence();
-            self.check_early_deadlines();
-            let done = takeover.is_some_and(|it| it <= self.now()) || task.poll(self);
+            self.early.check_deadlines(&mut self.testbed);
+            let done = takeover.is_some_and(|it| it <= self.now()) || self.poll(&mut task);
             // Check now, so that an outage is timed from the step that causes it, not from the next
             // change.
             self.watch_all();
@@ -296,71 +318,38 @@ impl<'p> Player<'p> {
             let deadline = [
                 task.deadline(),
                 self.watch_deadline(),
-                self.early_deadline(),
-                self.client_limit_deadline(),
-                self.evidence_deadline(),
+                self.early.deadline(self.now()),
+                self.client_limits.deadline(),
+                self.faults.deadline(&self.testbed),
                 takeover,
             ];
             let deadline = deadline.into_iter().flatten().min();
             let limit = deadline.unwrap_or(Timestamp::NEVER).max(self.now());
-            if self.run_to_change(limit) == Stop::Time && deadline.is_none() {
+            if self.testbed.run_to_change(limit) == Stop::Time && deadline.is_none() {
                 break;
             }
         }
     }
 
-    fn create_clients(&mut self, lab: &Lab) {
-        let plan = self.target.plan();
-        let clients = lab.workloads.iter();
-        self.clients = clients
-            .filter_map(|it| Record::of(it, plan, self.seed))
-            .collect();
-    }
-
-    fn run_clients(&mut self) {
-        self.each_client(Record::work);
-        self.clients
-            .iter_mut()
-            .for_each(|it| it.work_outside(self.target));
-        if let Some((added, world)) = self.added.as_mut().zip(self.target.world()) {
-            added.poll(world);
-        }
-        if let Some((ticket, session)) = self.ticket.as_mut().zip(self.target.session_mut()) {
-            ticket.poll(session);
-        }
-    }
-
-    fn added_due(&self) -> Option<Timestamp> {
-        self.added.as_ref()?.due(self.target.world()?)
-    }
-
-    fn each_client(&mut self, call: impl Fn(&mut Record, &mut dyn Backend)) {
-        if let Some(world) = self.target.world_mut() {
-            self.clients.iter_mut().for_each(|it| call(it, world));
-        }
-    }
-
-    /// Lets time pass until something changes, at most to `limit`, running the clients meanwhile.
-    fn run_to_change(&mut self, limit: Timestamp) -> Stop {
-        loop {
-            let request = self.target.session_mut().and_then(Session::serve_requests);
-            let due = self
-                .clients
-                .iter()
-                .filter_map(Record::next)
-                .chain(request)
-                .chain(self.added_due())
-                .chain(self.ticket.as_ref().and_then(OpenTicket::due))
-                .min();
-            let due = due.filter(|due| *due < limit);
-            let until = due.map_or(limit, |due| due.max(self.now()));
-            if self.target.run_to_change(until) == Stop::Changed {
-                return Stop::Changed;
+    /// Lets time pass with all background checks, while `next_check` returns when to ask it again.
+    fn watch_while(&mut self, mut next_check: impl FnMut(&mut Self) -> Option<Timestamp>) {
+        while let Some(next) = next_check(self) {
+            if !self.goes_on() {
+                return self.abandon_checks();
             }
-            if due.is_none() {
-                return Stop::Time;
-            }
-            self.run_clients();
+            let limit = self.watch_deadline().into_iter().fold(next, Ord::min);
+            self.testbed.run_to_change(limit.max(self.now()));
+            self.watch_all();
+            self.collect_evidence();
+        }
+    }
+
+    fn abandon_checks(&mut self) {
+        let always = self.always.drain(..).map(|it| it.row);
+        for row in always.chain(self.client_limits.abandon()) {
+            let why = "the run ended before the cluster had settled";
+            self.rows
+                .decide(&mut self.testbed, row, Decision::inconclusive(why));
         }
     }
 
@@ -371,68 +360,33 @@ impl<'p> Player<'p> {
     }
 
     fn goes_on(&mut self) -> bool {
-        !self.target.has_stopped() && self.target.world().is_none_or(|it| (self.watch)(it))
+        !self.testbed.target.has_stopped()
+            && self
+                .testbed
+                .target
+                .world()
+                .is_none_or(|it| (self.watch)(it))
     }
 
     fn now(&self) -> Timestamp {
-        self.target.now()
+        self.testbed.now()
     }
 
-    fn facts(&mut self) -> Facts<'_> {
-        Facts {
-            target: self.target,
-            clients: &self.clients,
-            log: self.log.as_ref(),
-        }
-    }
-
-    /// Checks that the backend can run the commands that a claim needs.
-    fn can_evaluate(&mut self, claim: &Claim) -> Result<(), Unable> {
-        let workloads = &self.target.lab().workloads;
-        let runs_commands = match claim {
-            Claim::Exec { .. } => true,
-            Claim::Workload { name, .. } => workloads
-                .iter()
-                .any(|it| it.name == *name && it.commands.is_some()),
-            _ => false,
-        };
-        match runs_commands {
-            true => self.target.can_run_commands(),
-            false => Ok(()),
-        }
-    }
-
-    /// Records that the step of a row, which begins now, may make clients lose writes.
-    fn note_disruption(&mut self, row: usize) {
-        let now = self.now();
-        self.disruptions.push((row, now));
-        self.command_clients()
-            .for_each(|it| it.note_disruption(now));
-    }
-
-    /// Records that a check has ended. It says something about the latest fault if it has seen an
-    /// effect, or if the cluster has noticed every fault.
-    fn note_check(&mut self, has_seen_effect: bool) {
-        self.unchecked_fault.take_if(|_| {
-            has_seen_effect || self.target.reaction().is_none_or(|it| !it.is_undetected)
-        });
-    }
-
-    fn watch_always(&mut self) {
-        let mut watches = std::mem::take(&mut self.always);
-        watches.retain_mut(|watch| !watch.poll(self));
-        watches.append(&mut self.always);
-        self.always = watches;
+    fn collect_evidence(&mut self) {
+        self.faults
+            .collect_evidence(&mut self.testbed, &mut self.rows);
     }
 
     /// Polls all background checks: clients, `always` expectations, operations, downtime.
     fn watch_all(&mut self) {
-        self.run_clients();
-        self.watch_early();
-        self.watch_always();
-        self.watch_unawaited();
+        self.testbed.run_clients();
+        self.early.poll(&mut self.testbed);
+        self.always
+            .retain_mut(|check| !check.poll(&mut self.testbed, &mut self.rows));
+        self.unawaited
+            .poll(self.testbed.target, &mut self.rows.steps);
         if let Some(downtime) = &mut self.downtime
-            && let Some(world) = self.target.world()
+            && let Some(world) = self.testbed.target.world()
         {
             downtime.poll(world);
         }
@@ -442,8 +396,8 @@ impl<'p> Player<'p> {
     fn watch_deadline(&self) -> Option<Timestamp> {
         let downtime = self.downtime.as_ref();
         let others = [
-            self.unawaited_deadline(),
-            downtime.and_then(|it| it.deadline(self.target.world()?)),
+            self.unawaited.deadline(),
+            downtime.and_then(|it| it.deadline(self.testbed.target.world()?)),
         ];
         let always = self.always.iter().map(Check::deadline);
         always.chain(others).flatten().min()

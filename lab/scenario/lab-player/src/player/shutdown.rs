@@ -3,11 +3,13 @@
 //! state from before the fault.
 
 use base::Timestamp;
+use lab_backend::backend::Backend;
 use lab_backend::log::{Entry, What, WorldEvent};
-use lab_report::report::Verdict;
 use lab_session::operation::{OPERATION_MAX, ServiceWait, Underway};
 
-use super::Player;
+use super::decision::Decision;
+use super::rows::Rows;
+use super::testbed::Testbed;
 
 /// The wait for the cluster services that a fault has asked to stop.
 pub(super) struct Shutdown {
@@ -19,8 +21,7 @@ pub(super) struct Shutdown {
 impl Shutdown {
     /// Creates the wait for the fault that has just been injected; `row` is its row in the report.
     /// Returns `None` if the fault stopped no service.
-    pub(super) fn of_fault(row: usize, player: &Player<'_>) -> Option<Self> {
-        let world = player.target.world()?;
+    pub(super) fn of_fault(row: usize, world: &dyn Backend) -> Option<Self> {
         let asked = |entry: &Entry| match entry.what {
             What::World(WorldEvent::StopAsked(node)) => Some(ServiceWait::end(world, node)),
             _ => None,
@@ -44,17 +45,17 @@ impl Shutdown {
     }
 
     /// Advances the step; returns whether it is over.
-    pub(super) fn poll(&mut self, player: &mut Player<'_>) -> bool {
-        let has_ended = player.target.outcome(&mut self.underway).is_some();
-        if has_ended || player.now() < self.until {
+    pub(super) fn poll(&mut self, testbed: &mut Testbed<'_>, rows: &mut Rows<'_>) -> bool {
+        let has_ended = testbed.target.outcome(&mut self.underway).is_some();
+        if has_ended || testbed.now() < self.until {
             return has_ended;
         }
-        let what = player.target.waits_for(&self.underway);
+        let what = testbed.target.waits_for(&self.underway);
         let why = format!(
             "still waiting for {what} after {} s",
             OPERATION_MAX.as_secs()
         );
-        player.decide(self.row, Verdict::Inconclusive, Some(why));
+        rows.decide(testbed, self.row, Decision::inconclusive(why));
         true
     }
 }

@@ -5,8 +5,7 @@ use std::time::Duration;
 use base::Timestamp;
 use lab_session::settling::Rest;
 
-use super::Player;
-use super::client_limit::CLIENT_POLL;
+use super::testbed::{CLIENT_POLL, Testbed};
 
 /// How long a settled cluster gets to serve its clients. A client that is never served makes the
 /// run inconclusive.
@@ -21,16 +20,16 @@ pub(super) struct Starting {
 
 impl Starting {
     /// Returns whether the first step can begin.
-    pub(super) fn poll(&mut self, player: &mut Player<'_>) -> bool {
-        let now = player.now();
+    pub(super) fn poll(&mut self, testbed: &mut Testbed<'_>) -> bool {
+        let now = testbed.now();
         if self.next_check.is_some_and(|it| it > now) {
             return false;
         }
-        self.next_check = player
+        self.next_check = testbed
             .target
             .unsettled_until(Rest::Settled)
             .or_else(|| {
-                player
+                testbed
                     .target
                     .world()?
                     .applications()?
@@ -39,18 +38,13 @@ impl Starting {
             })
             .or_else(|| {
                 let until = *self.settled_at.get_or_insert(now) + FIRST_ANSWER_MAX;
-                let unserved = player.clients.iter().filter(|it| it.awaits_first_answer());
+                let unserved = testbed.clients.iter().filter(|it| it.awaits_first_answer());
                 unserved
                     .filter(|it| now < until + it.interval())
                     .map(|_| now + CLIENT_POLL)
                     .next()
             });
-        if self.next_check.is_none()
-            && let Some(session) = player.target.session_mut()
-        {
-            session.mark_start();
-            player.began = now;
-        }
+
         self.next_check.is_none()
     }
 }

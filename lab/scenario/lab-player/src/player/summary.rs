@@ -16,7 +16,9 @@ use lab_report::report::{
 use lab_session::Session;
 
 use super::downtime::RoleOutage;
-use super::{Player, StepLog, failover, history, limits};
+use super::rows::DisruptiveRow;
+use super::step_log::StepLog;
+use super::{failover, limits};
 use crate::workload::{Disruption, Record};
 
 /// Returns whether a checker is enabled, given the invariants (`rules`) that the lab file selects.
@@ -43,49 +45,36 @@ pub(super) fn is_wanted(checker: &str, rules: &[Invariant]) -> bool {
 pub struct Played {
     /// The steps, as a report has them.
     pub steps: Vec<Step>,
-    pub(super) began: Timestamp,
-    pub(super) clients: Vec<Record>,
-    timelines: Vec<ClientTimeline>,
+    pub(crate) began: Timestamp,
+    pub(crate) clients: Vec<Record>,
+    pub(super) timelines: Vec<ClientTimeline>,
     /// The outages of roles that exceed the lab's limit.
-    outages: Vec<RoleOutage>,
-    disruptions: Vec<(usize, Timestamp)>,
-    unchecked_fault: Option<usize>,
-    crash_state: Option<CrashState>,
-    limits: Vec<MeasuredLimit>,
-    log: Option<StepLog>,
+    pub(super) outages: Vec<RoleOutage>,
+    pub(super) disruptions: Vec<DisruptiveRow>,
+    pub(super) unchecked_fault: Option<usize>,
+    pub(super) crash_state: Option<CrashState>,
+    pub(super) limits: Vec<MeasuredLimit>,
+    pub(super) log: Option<StepLog>,
 }
 
 impl Played {
-    pub(super) fn of(player: Player<'_>) -> Self {
-        let downtime = player.downtime.iter().zip(player.target.world());
-        let pauses = Vec::from_iter(player.measured_pauses());
-        let shown = player.added.iter().zip(player.target.world());
-        Self {
-            timelines: shown
-                .flat_map(|(it, world)| history::timelines(&player.clients, Some(it), world))
-                .collect(),
-            outages: downtime
-                .flat_map(|(it, world)| it.too_long(world))
-                .collect(),
-            steps: player.rows,
-            began: player.began,
-            clients: player.clients,
-            disruptions: player.disruptions,
-            unchecked_fault: player.unchecked_fault,
-            crash_state: player.crash_state,
-            limits: [player.limits, pauses].concat(),
-            log: player.log,
-        }
+    /// Returns the first step that did not pass.
+    pub(crate) fn first_problem(&self) -> Option<&Step> {
+        let mut steps = self.steps.iter();
+        steps.find(|it| it.verdict != Verdict::Passed && !it.for_other_backends)
     }
 
     /// Adds a step that the target has made by itself, and that may have lost writes.
     pub fn add_disruption(&mut self, step: Step) {
         let at = Timestamp::ZERO + step.at.duration();
-        self.disruptions.push((self.steps.len(), at));
+        self.disruptions.push(DisruptiveRow {
+            row: self.steps.len(),
+            at,
+        });
         self.steps.push(step);
     }
 
-    /// Returns the verdict of a run of [`play_on`](super::play_on), a reason if no single step
+    /// Returns the verdict of a run of [`play_on`](crate::play_on), a reason if no single step
     /// explains it, and what its clients have seen. `starts` are the failovers and restarts that
     /// polls have shown.
     pub fn conclude(
@@ -202,24 +191,24 @@ impl Played {
 
     /// Returns the faults and disruptive actions that were carried out.
     fn disruptions(&self) -> Vec<Disruption> {
-        let disruption = |(index, at): &(usize, Timestamp)| {
+        let disruption = |&DisruptiveRow { row: index, at }| {
             // A random fault that found nothing to break also has the verdict Passed, but unlike a
             // fault that hit, it has a `detail`.
             let is_done = |it: &&Step| it.verdict == Verdict::Passed && it.detail.is_none();
-            let row = self.steps.get(*index).filter(is_done)?;
+            let row = self.steps.get(index).filter(is_done)?;
             let key = format!("{}:", row.step.label());
             // A step written in YAML's flow style has its keyword in its text already.
             let has_key = row.text.trim_start_matches(['{', ' ']).starts_with(&key);
             let step = StepRef {
                 at: row.at,
                 place: row.place(),
-                row: *index,
+                row: index,
                 text: match has_key {
                     true => row.text.clone(),
                     false => format!("{key} {}", row.text),
                 },
             };
-            let (at, is_fault) = (*at, row.step == StepType::Fault);
+            let is_fault = row.step == StepType::Fault;
             Some(Disruption { at, is_fault, step })
         };
         self.disruptions.iter().filter_map(disruption).collect()

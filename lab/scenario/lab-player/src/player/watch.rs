@@ -13,11 +13,10 @@ use lab_session::claims::{self, Checked, Found, Mismatch, Truth};
 use lab_session::settling::Rest;
 
 use super::caveat::Caveat;
-use super::client_limit::CLIENT_POLL;
 use super::exec::{Probe, Schedule};
-use super::facts::Facts;
 use super::leftover::may_be_leftover;
-use super::polled;
+use super::testbed::{CLIENT_POLL, Testbed, between_polls};
+
 use crate::workload::Record;
 use states::{Deadline, Evidence, History, NextCheck, State};
 
@@ -139,11 +138,11 @@ impl Watch {
 
     /// Checks the claim without deciding anything. No command is run, so an `exec` claim fails.
     /// During a regroup, a claim about state that the members must agree on is not failed.
-    pub(super) fn check_in_passing(&mut self, facts: &mut Facts<'_>) -> Truth {
-        let found = facts.check(&self.expectation.claim, &mut self.checked);
+    pub(super) fn check_in_passing(&mut self, testbed: &mut Testbed<'_>) -> Truth {
+        let found = testbed.check(&self.expectation.claim, &mut self.checked);
         found.or_else(|why| {
             match self.expectation.timing.mode != Mode::Once
-                && claims::awaits_regroup(self.claim(), facts.target)
+                && claims::awaits_regroup(self.claim(), testbed.target)
             {
                 true => Ok(()),
                 false => Err(why),
@@ -189,32 +188,32 @@ impl Watch {
     }
 
     /// Checks the expectation now; returns its result once that is known.
-    pub(super) fn poll(&mut self, facts: &mut Facts<'_>) -> Option<Truth> {
-        let result = self.collect(facts);
+    pub(super) fn poll(&mut self, testbed: &mut Testbed<'_>) -> Option<Truth> {
+        let result = self.collect(testbed);
         if let Some(found) = &result {
-            let loss = Caveat::of_loss(self.expectation.timing, found.is_ok(), facts.target);
+            let loss = Caveat::of_loss(self.expectation.timing, found.is_ok(), testbed.target);
             self.caveat = loss.or(self.caveat.filter(|_| found.is_ok()));
         }
         let schedule = self.schedule();
         if let (None, Some(probe)) = (&result, &mut self.probe)
             && self.state != State::Postponed
         {
-            probe.start_if_due(facts.target, schedule);
+            probe.start_if_due(testbed.target, schedule);
         }
         result
     }
 
     /// Polls like [`Self::poll`], but starts no command.
-    pub(super) fn collect(&mut self, facts: &mut Facts<'_>) -> Option<Truth> {
-        let now = facts.target.now();
+    pub(super) fn collect(&mut self, testbed: &mut Testbed<'_>) -> Option<Truth> {
+        let now = testbed.target.now();
         if matches!(self.deadline, Deadline::Recovery(at) if at <= now) {
-            let next = facts.unsettled_until(Rest::Recovered).unwrap_or(now);
+            let next = testbed.unsettled_until(Rest::Recovered).unwrap_or(now);
             self.deadline = Deadline::Recovery(next);
             let is_down = self.history > History::NeverFalse && !self.holds();
             if is_down
                 && next > now
                 && self.claim().is_served_anywhere()
-                && facts.unsettled_until(Rest::Settled).is_none()
+                && testbed.unsettled_until(Rest::Settled).is_none()
             {
                 self.caveat = Some(Caveat::AwaitedReturn);
             }
@@ -230,12 +229,12 @@ impl Watch {
         }
         let found = match &mut self.probe {
             Some(probe) => {
-                let found = probe.result(facts.target.shell()?)?;
+                let found = probe.result(testbed.target.shell()?)?;
                 found
-                    .and_then(|()| self.check_in_time(facts.target))
+                    .and_then(|()| self.check_in_time(testbed.target))
                     .map_err(Mismatch::False)
             }
-            None => facts.check(&self.expectation.claim, &mut self.checked),
+            None => testbed.check(&self.expectation.claim, &mut self.checked),
         };
         let is_limited = matches!(
             self.claim(),
@@ -245,46 +244,50 @@ impl Watch {
             }
         );
         let is_new = found.is_ok() && !self.holds() && is_limited;
-        let client = self.client(facts.clients).filter(|_| is_new);
+        let client = self.client(&testbed.clients).filter(|_| is_new);
         if client.is_some_and(|it| !it.has_written_since(self.began)) {
             self.next_check = NextCheck::Write;
             return None;
         }
         if found.is_ok() && self.state == State::Overdue {
-            return Some(Err(polled::between_polls()));
+            return Some(Err(between_polls()));
         }
         if found.is_ok() {
             // Success counts even after the deadline: had the claim been false at the deadline, the
             // poll at that time would have failed it.
-            if self.note_holding(facts) {
+            if self.note_holding(testbed) {
                 return Some(found);
             }
             let why = match self.evidence {
                 Evidence::Provisional(Some(_)) => "it holds, but the cluster is still reacting",
                 _ => "it holds, and has to go on holding",
             };
-            self.log_wait(facts, &why);
+            self.log_wait(testbed, &why);
             return None;
         }
         let why = found.err()?;
         if now < self.first_by() {
-            self.log_wait(facts, &why);
+            self.log_wait(testbed, &why);
         }
-        self.note_mismatch(why, facts).map(Err)
+        self.note_mismatch(why, testbed).map(Err)
     }
 
     /// Logs why the expectation is open, unless an earlier check has logged the same.
-    fn log_wait(&mut self, facts: &Facts<'_>, why: &dyn std::fmt::Display) {
-        if let Some(log) = facts.log.filter(|_| self.logged != why.to_string()) {
+    fn log_wait(&mut self, testbed: &Testbed<'_>, why: &dyn std::fmt::Display) {
+        if let Some(log) = testbed
+            .log
+            .as_ref()
+            .filter(|_| self.logged != why.to_string())
+        {
             self.logged = why.to_string();
             let line = self.expectation.position.line;
-            log.wait(facts.target.now(), line, &self.logged);
+            log.wait(testbed.target.now(), line, &self.logged);
         }
     }
 
     /// Records that the claim does not hold now; returns the reason if that ends the expectation.
-    fn note_mismatch(&mut self, why: Mismatch, facts: &mut Facts<'_>) -> Option<Mismatch> {
-        let now = facts.target.now();
+    fn note_mismatch(&mut self, why: Mismatch, testbed: &mut Testbed<'_>) -> Option<Mismatch> {
+        let now = testbed.target.now();
         // While a claim is unknown, it counts as what it was before.
         let timing = self.expectation.timing;
         // Only a member of a quorate view regroups, so that is known without an earlier check.
@@ -299,7 +302,7 @@ impl Watch {
             || timing.always
             || (timing.held_for.is_some() && was_quorate);
         if (self.holds() || (is_lasting && self.history == History::NeverFalse))
-            && claims::awaits_regroup(self.claim(), facts.target)
+            && claims::awaits_regroup(self.claim(), testbed.target)
         {
             self.next_check = NextCheck::Retry(now + REGROUP_POLL);
             return None;
@@ -323,13 +326,13 @@ impl Watch {
             && !is_broken
             && timing.within.is_some()
             && self.probe.is_none()
-            && facts.target.observed_at() < self.first_by()
+            && testbed.target.observed_at() < self.first_by()
         {
             (self.state, self.next_check) = (State::Overdue, NextCheck::Retry(now + CLIENT_POLL));
             return None;
         }
         let may_be_missed = timing.mode == Mode::Once
-            && facts.target.session().is_none()
+            && testbed.target.session().is_none()
             && !self.claim().is_event();
         is_over.then(|| match why {
             Mismatch::False(it) if may_be_missed => {
@@ -341,15 +344,15 @@ impl Watch {
     }
 
     /// Records that the claim holds now; returns whether the expectation has passed.
-    fn note_holding(&mut self, facts: &mut Facts<'_>) -> bool {
-        let now = facts.target.now();
+    fn note_holding(&mut self, testbed: &mut Testbed<'_>) -> bool {
+        let now = testbed.target.now();
         if self.history == History::WasFalse {
             self.history = History::CameTrue;
         }
         let is_first_check = self.evidence == Evidence::Unchecked;
         if self.is_recovery() && !self.holds() && (is_first_check || self.evidence == Evidence::Own)
         {
-            self.evidence = match may_be_leftover(self.claim(), is_first_check, facts.target) {
+            self.evidence = match may_be_leftover(self.claim(), is_first_check, testbed.target) {
                 true => Evidence::Provisional(None),
                 false => Evidence::Own,
             };
@@ -361,11 +364,11 @@ impl Watch {
         }
         let stops_waiting = self.is_recovery()
             && now >= self.first_by()
-            && facts.target.reaction().is_none_or(|it| !it.is_undetected);
+            && testbed.target.reaction().is_none_or(|it| !it.is_undetected);
         if let Evidence::Provisional(next_check) = &mut self.evidence
             && next_check.is_none_or(|it| it <= now)
         {
-            *next_check = facts
+            *next_check = testbed
                 .unsettled_until(Rest::Settled)
                 .filter(|_| !stops_waiting);
         }

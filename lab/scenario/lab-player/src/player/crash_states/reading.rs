@@ -7,7 +7,7 @@ use base::Timestamp;
 use lab_backend::shell::CommandId;
 use lab_report::report::crash::Expected;
 
-use crate::player::Player;
+use crate::player::testbed::Testbed;
 use crate::workload::Record;
 
 /// The pause before a read is tried again.
@@ -36,16 +36,16 @@ impl Reading {
     }
 
     /// Returns whether all reads have passed, or the error of one that will not be retried.
-    pub(super) fn poll(&mut self, player: &mut Player<'_>) -> Result<bool, String> {
-        let now = player.now();
+    pub(super) fn poll(&mut self, testbed: &mut Testbed<'_>) -> Result<bool, String> {
+        let now = testbed.now();
         while let Some(expected) = self.left.last() {
-            let record = player
+            let record = testbed
                 .clients
                 .iter()
                 .find(|it| it.name() == expected.workload);
             let client = record.and_then(Record::command_client);
             let Some((client, shell)) =
-                client.zip(player.target.world_mut().and_then(|it| it.shell()))
+                client.zip(testbed.target.world_mut().and_then(|it| it.shell()))
             else {
                 return Err(format!("the lab has no workload {}", expected.workload));
             };

@@ -2,6 +2,7 @@
 //! a recording of disk writes, or saved by an earlier run.
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 use std::path::Path;
 
 use base::Timestamp;
@@ -11,11 +12,12 @@ use lab_backend::millis::Millis;
 use lab_file::model::CrashStates;
 use lab_report::report::Verdict;
 use lab_report::report::crash::{CrashState, Unflushed, VERSION};
+use lab_session::ClusterUnderTest;
 
+use super::points;
 use super::server::Server;
-use super::world_of;
-use crate::player::Player;
-use crate::player::crash_states::points;
+use crate::player::decision::Decision;
+use crate::player::testbed::Testbed;
 use crate::workload::Record;
 
 /// This many flushes of the first start are tested even by a drill with fewer states.
@@ -50,23 +52,32 @@ impl<'s> Source<'s> {
     pub(super) fn mount_next(
         &mut self,
         server: &Server,
-        player: &mut Player<'_>,
+        checkpoint: &Range<Timestamp>,
+        testbed: &mut Testbed<'_>,
     ) -> Result<Option<CrashState>, String> {
-        if !server.is_in_place(world_of(player.target)?) {
+        if !server.is_in_place(world_of(testbed.target)?) {
             return Err("the role has left the node that has its crash states".to_owned());
         }
         self.mounted += 1;
         match self.wanted {
             CrashStates::Saved(_) if self.mounted > 1 => Ok(None),
-            CrashStates::Saved(folder) => saved(folder, server, world_of(player.target)?).map(Some),
+            CrashStates::Saved(folder) => {
+                saved(folder, server, world_of(testbed.target)?).map(Some)
+            }
             CrashStates::Drawn {
                 count,
                 has_first_start,
             } => {
                 if self.mounted == 1 {
-                    self.draw(*count as usize, *has_first_start, server, player)?;
+                    self.draw(
+                        *count as usize,
+                        *has_first_start,
+                        server,
+                        checkpoint,
+                        testbed,
+                    )?;
                 }
-                self.mount_drawn(server, player)
+                self.mount_drawn(server, testbed)
             }
         }
     }
@@ -92,7 +103,7 @@ impl<'s> Source<'s> {
     }
 
     /// Returns the verdict after all states have passed, with the time that they cover.
-    pub(super) fn conclusion(&self, passed: usize) -> (Verdict, String) {
+    pub(super) fn conclusion(&self, passed: usize) -> Decision {
         let text = match self.start_states {
             0 => format!("{passed} states were tested"),
             starts => format!(
@@ -101,16 +112,13 @@ impl<'s> Source<'s> {
             ),
         };
         let Some(covered) = self.covered() else {
-            return (Verdict::Passed, text);
+            return Decision::new(Verdict::Passed, text);
         };
         match self.recordings.iter().any(|it| it.is_cut_short) {
-            true => (
-                Verdict::Inconclusive,
-                format!(
-                    "{text}; {covered}, but broke off after 1 GiB; lower `record` or `clients`"
-                ),
-            ),
-            false => (Verdict::Passed, format!("{text}; {covered}")),
+            true => Decision::inconclusive(format!(
+                "{text}; {covered}, but broke off after 1 GiB; lower `record` or `clients`"
+            )),
+            false => Decision::new(Verdict::Passed, format!("{text}; {covered}")),
         }
     }
 
@@ -139,9 +147,10 @@ impl<'s> Source<'s> {
         count: usize,
         has_first_start: Option<bool>,
         server: &Server,
-        player: &mut Player<'_>,
+        checkpoint: &Range<Timestamp>,
+        testbed: &mut Testbed<'_>,
     ) -> Result<(), String> {
-        let clients = player
+        let clients = testbed
             .clients
             .iter()
             .filter(|it| it.reads(server.role))
@@ -150,8 +159,8 @@ impl<'s> Source<'s> {
         times.sort_unstable();
         let served = times.first().copied().unwrap_or(Timestamp::ZERO);
         let has_first_start =
-            has_first_start.unwrap_or_else(|| !player.target.lab().has_setup_commands());
-        let world = world_of(player.target)?;
+            has_first_start.unwrap_or_else(|| !testbed.target.lab().has_setup_commands());
+        let world = world_of(testbed.target)?;
         self.recordings = disks(world)?.take_recordings(
             server.owner,
             &server.disks,
@@ -166,9 +175,9 @@ impl<'s> Source<'s> {
         if !has_first_start {
             latest.time.start = latest.time.start.max(served);
         }
-        latest.checkpoint = player.drill.checkpoint.clone();
+        latest.checkpoint = checkpoint.clone();
         let mut states = BTreeSet::from_iter(
-            points::choose(latest, &times, count, player.seed)
+            points::choose(latest, &times, count, testbed.seed)
                 .into_iter()
                 .map(|it| (place, it)),
         );
@@ -179,11 +188,11 @@ impl<'s> Source<'s> {
         if latest.time.start > served
             && let Some(recovered) = times.iter().find(|it| **it > latest.time.start)
         {
-            let (recovery, _) = points::of_start(latest, *recovered, count, player.seed);
+            let (recovery, _) = points::of_start(latest, *recovered, count, testbed.seed);
             states.extend(recovery.into_iter().map(|it| (place, it)));
         }
         let most = count.max(FIRST_FLUSHES_MIN);
-        let (first, flushes) = points::of_start(&self.recordings[0], served, most, player.seed);
+        let (first, flushes) = points::of_start(&self.recordings[0], served, most, testbed.seed);
         states.extend(first.into_iter().map(|it| (0, it)));
         self.start_states = states.len() - drawn;
         self.untested_flushes = flushes.saturating_sub(most);
@@ -195,12 +204,12 @@ impl<'s> Source<'s> {
     fn mount_drawn(
         &self,
         server: &Server,
-        player: &mut Player<'_>,
+        testbed: &mut Testbed<'_>,
     ) -> Result<Option<CrashState>, String> {
         let Some((place, state)) = self.states.get(self.mounted - 1) else {
             return Ok(None);
         };
-        let (world, events) = (world_of(player.target)?, &self.recordings[*place].events);
+        let (world, events) = (world_of(testbed.target)?, &self.recordings[*place].events);
         disks(world)?.mount_state(server.owner, *place, state)?;
         world.note_step(&format!(
             "crash state {} of {}",
@@ -223,7 +232,7 @@ impl<'s> Source<'s> {
             role: names.of_group(server.role),
             at: at.into(),
             unflushed: state.unflushed.iter().map(unflushed).collect(),
-            expected: player
+            expected: testbed
                 .clients
                 .iter()
                 .filter(|it| it.reads(server.role))
@@ -243,4 +252,9 @@ fn saved(folder: &Path, server: &Server, world: &mut dyn Backend) -> Result<Cras
 fn disks(world: &mut dyn Backend) -> Result<&mut dyn CrashDisks, String> {
     let lacks = || "this backend mounts no disks".to_owned();
     world.crash_disks().ok_or_else(lacks)
+}
+
+pub(super) fn world_of(target: &mut dyn ClusterUnderTest) -> Result<&mut dyn Backend, String> {
+    let session = target.emulated().map_err(|why| why.to_string())?;
+    Ok(session.world_mut())
 }

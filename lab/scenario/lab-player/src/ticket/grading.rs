@@ -11,12 +11,15 @@ use base::{GroupId, NodeId, NodeSet, NodeState, ResourceState};
 use lab_backend::observation::{NodeSeen, Observation};
 use lab_backend::serving;
 use lab_file::model::{Fault, FaultKind, NodeFault, Selector, Step};
+use lab_report::report;
 use lab_session::Session;
 use lab_session::session::SessionCopy;
 use lab_session::settling::Rest;
 
 use super::service::{Identity, Provider, Service, roles};
-use super::{NO_COPY, copy_of, failure_in, play};
+use crate::player::play_for_ticket;
+
+pub(super) const NO_COPY: &str = "a ticket needs the simulator";
 
 /// The longest wait for a service, which outlasts the isolation of a host and the boot of a guest.
 const OUTAGE_MAX: Duration = Duration::from_secs(600);
@@ -45,7 +48,7 @@ impl Standard {
     ) -> Result<Self, String> {
         let mut stored = broken.copy().ok_or(NO_COPY)?;
         let repaired: &mut Session = &mut *stored;
-        if let Some(row) = play(repaired, repair, seed, true).first_problem() {
+        if let Some(row) = play_for_ticket(repaired, repair, seed, true).first_problem() {
             return Err(failure_in("repair", row));
         }
         settle(repaired);
@@ -278,4 +281,13 @@ fn settle(lab: &mut Session) {
     {
         lab.run_to_change(next.min(limit));
     }
+}
+
+pub(super) fn failure_in(part: &str, row: &report::Step) -> String {
+    let detail = row.detail.as_deref().unwrap_or_default();
+    format!("the ticket's {part} fails in {}: {detail}", row.place())
+}
+
+pub(super) fn copy_of(session: &Session) -> Option<Box<Session>> {
+    Some(session.copy()?)
 }

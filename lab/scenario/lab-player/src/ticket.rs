@@ -6,24 +6,20 @@ mod service;
 
 use std::cell::OnceCell;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
 
 use admin_api::{TicketGrade, TicketInfo};
 use base::Timestamp;
 use lab_backend::log::{What, WorldEvent};
 use lab_backend::words::fault_text;
-use lab_file::model::{Lab, Start, Step, StepKind, Ticket};
-use lab_report::report::{self, Verdict};
+use lab_file::model::{Step, Ticket};
+use lab_report::report;
 use lab_session::Session;
-use lab_session::claims::Emulated;
 use lab_session::session::SessionCopy;
 
-use super::{Downtime, Nobody, Played, Player, Watcher};
+use crate::player::{Bystander, Downtime, play_for_ticket};
 use crate::workload::Record;
-use grading::Standard;
+use grading::{NO_COPY, Standard, copy_of, failure_in};
 use service::Identity;
-
-const NO_COPY: &str = "a ticket needs the simulator";
 
 /// A ticket whose set-up has been played.
 #[derive(Clone)]
@@ -65,6 +61,16 @@ impl std::fmt::Debug for OpenTicket {
     }
 }
 
+impl Bystander for OpenTicket {
+    fn poll(&mut self, session: &mut Session) {
+        self.poll(session);
+    }
+
+    fn due(&self) -> Option<Timestamp> {
+        self.due()
+    }
+}
+
 impl OpenTicket {
     /// Lets a simulated cluster form and settle. If the lab has a ticket, plays its set-up and
     /// returns it.
@@ -73,11 +79,11 @@ impl OpenTicket {
     /// A step of the set-up does not pass.
     pub fn set_up(session: &mut Session, seed: u64) -> Result<Option<Self>, String> {
         let Some(ticket) = session.lab().ticket.clone() else {
-            play(session, &[], seed, false);
+            play_for_ticket(session, &[], seed, false);
             return Ok(None);
         };
         let mut known = Vec::from_iter(Identity::all(&session.world().plan));
-        let played = play(session, &ticket.setup, seed, true);
+        let played = play_for_ticket(session, &ticket.setup, seed, true);
         if let Some(row) = played.first_problem() {
             return Err(failure_in("set-up", row));
         }
@@ -201,7 +207,7 @@ impl OpenTicket {
     ) -> Option<String> {
         standard.restore_names(copy);
         let known = copy.world().log.entries().len();
-        let played = play(copy, test, self.seed, true);
+        let played = play_for_ticket(copy, test, self.seed, true);
         let Some(row) = played.first_problem() else {
             return losses(played.clients, copy).pop();
         };
@@ -235,11 +241,6 @@ impl OpenTicket {
     }
 }
 
-fn failure_in(part: &str, row: &report::Step) -> String {
-    let detail = row.detail.as_deref().unwrap_or_default();
-    format!("the ticket's {part} fails in {}: {detail}", row.place())
-}
-
 /// Describes the last fault after the first `known` log entries, and a loss of quorum. The student
 /// sees neither, since they have happened to a copy.
 fn circumstances(copy: &Session, known: usize) -> String {
@@ -257,10 +258,6 @@ fn circumstances(copy: &Session, known: usize) -> String {
     format!("{quorum}{}", fault.unwrap_or_default())
 }
 
-fn copy_of(session: &Session) -> Option<Box<Session>> {
-    Some(session.copy()?)
-}
-
 fn losses(mut clients: Vec<Record>, session: &mut Session) -> Vec<String> {
     for client in &mut clients {
         client.read_back(session.world_mut());
@@ -268,32 +265,4 @@ fn losses(mut clients: Vec<Record>, session: &mut Session) -> Vec<String> {
     }
     let broken = clients.iter().flat_map(|it| it.broken(&clients));
     broken.map(|it| it.what).collect()
-}
-
-/// Plays steps on the settled cluster.
-fn play(session: &mut Session, steps: &[Step], seed: u64, has_clients: bool) -> Played {
-    // A lab without steps would be watched for minutes.
-    let scenario = [steps, &[Step::manual(StepKind::Run(Duration::ZERO), "")]].concat();
-    let lab = Lab {
-        scenario,
-        start: Start::Settled,
-        ..session.lab().clone()
-    };
-    let (mut target, mut pupil) = (Emulated(session), Nobody);
-    let (progress, watch): (_, &mut Watcher<'_>) = (&mut |_: &report::Step| {}, &mut |_| true);
-    let mut player = Player::new(&mut target, (progress, watch, &mut pupil));
-    (player.seed, player.hides_causes) = (seed, true);
-    if has_clients {
-        player.create_clients(&lab);
-    }
-    player.play(&lab);
-    Played::of(player)
-}
-
-impl Played {
-    /// Returns the first step that did not pass.
-    fn first_problem(&self) -> Option<&report::Step> {
-        let mut steps = self.steps.iter();
-        steps.find(|it| it.verdict != Verdict::Passed && !it.for_other_backends)
-    }
 }
