@@ -45,8 +45,10 @@ fn locked<T>(shared: &Shared<T>) -> MutexGuard<'_, T> {
 /// The lab as the student has found it.
 struct Origin {
     broken: SessionCopy,
-    /// The steps of the set-up, and when the first could begin.
-    played: (Vec<report::Step>, Timestamp),
+    /// The steps of the set-up.
+    steps: Vec<report::Step>,
+    /// When the first of them could begin.
+    began: Timestamp,
     /// The resources that it had before or after the set-up.
     known: Vec<Identity>,
     /// Played when the first grade is asked for.
@@ -90,7 +92,8 @@ impl OpenTicket {
         known.extend(Identity::all(&session.world().plan));
         let origin = Origin {
             broken: session.copy().ok_or(NO_COPY)?,
-            played: (played.steps, played.began),
+            steps: played.steps,
+            began: played.began,
             known,
             standard: OnceCell::new(),
         };
@@ -106,7 +109,8 @@ impl OpenTicket {
 
     /// Returns the steps of the set-up, and when the first could begin.
     pub(super) fn played(&self) -> (Vec<report::Step>, Timestamp) {
-        locked(&self.origin).played.clone()
+        let origin = locked(&self.origin);
+        (origin.steps.clone(), origin.began)
     }
 
     pub(super) fn clients(&self) -> &[Record] {

@@ -91,7 +91,7 @@ pub(crate) struct Record {
     outages: Vec<outages::Outage>,
     served: Vec<timeline::Served>,
     /// Each change of the reason for which its requests got no answer.
-    obstacles: Vec<(Timestamp, Obstacle)>,
+    obstacles: Vec<outages::Obstructed>,
     obstacle_found_at: Timestamp,
     last: Timestamp,
     /// The scenario is over, and the client has yet to begin its final write and read.

@@ -34,8 +34,9 @@ pub struct Downtime {
     served: BTreeSet<GroupId>,
     down_since: BTreeMap<GroupId, Timestamp>,
     ended: Vec<RoleOutage>,
-    /// The time and the backend's count of changes at the latest check.
-    checked: (Timestamp, u64),
+    checked_at: Timestamp,
+    /// The backend's count of changes at the latest check.
+    checked_changes: u64,
     cursor: TouchCursor,
 }
 
@@ -47,7 +48,8 @@ impl Downtime {
             served: BTreeSet::new(),
             down_since: BTreeMap::new(),
             ended: Vec::new(),
-            checked: (Timestamp::ZERO, 0),
+            checked_at: Timestamp::ZERO,
+            checked_changes: 0,
             cursor: TouchCursor::default(),
         }
     }
@@ -90,7 +92,7 @@ impl Downtime {
 
     /// Returns the time of the next check, if the lab has changed since the last one.
     pub(super) fn deadline(&self, world: &dyn Backend) -> Option<Timestamp> {
-        (world.changes != self.checked.1).then(|| self.checked.0 + RESOLUTION)
+        (world.changes != self.checked_changes).then(|| self.checked_at + RESOLUTION)
     }
 
     /// Checks every role, if that is due.
@@ -103,7 +105,8 @@ impl Downtime {
     /// Checks every role now.
     pub fn check(&mut self, world: &dyn Backend) {
         let (now, model) = (world.now(), &world.plan.model);
-        self.checked = (now, world.changes);
+        self.checked_at = now;
+        self.checked_changes = world.changes;
         let counts_offline = self.counts_offline;
         let is_wanted = |id: &GroupId| {
             let mut resources = model.of_group(*id);

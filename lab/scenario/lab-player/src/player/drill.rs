@@ -168,15 +168,10 @@ impl Awaiting<'_> {
             }
             DrillStep::AwaitRead => return self.poll_read(testbed),
             DrillStep::AwaitMachines { names, .. } => {
+                let applications = testbed.target.world()?.applications();
                 let problem = names
                     .iter()
-                    .filter_map(|it| {
-                        testbed
-                            .target
-                            .world()?
-                            .applications()?
-                            .machine_problem(it, now.since(self.began))
-                    })
+                    .filter_map(|name| applications?.machine_problem(name, now.since(self.began)))
                     .max_by_key(|(_, is_final)| *is_final);
                 if let Some((_, true)) = problem {
                     deadline = now;

@@ -68,7 +68,8 @@ fn too_slow(
     elapsed: Millis,
 ) -> Option<String> {
     let most = Millis::from(lab.invariants.failover_max?);
-    let longest = percentile_99(failovers, outages, elapsed).filter(|it| it.0 > most.0)?;
+    let longest =
+        percentile_99(failovers, outages, elapsed).filter(|Millis(took)| *took > most.0)?;
     let mut what = format!(
         "99 of 100 failovers took up to {:.3} s, not {:.3} s",
         longest.seconds(),

@@ -52,10 +52,12 @@ impl Standard {
             return Err(failure_in("repair", row));
         }
         settle(repaired);
-        repaired.run_until(OUTAGE_MAX, |it| {
-            let (world, model) = (it.world(), &it.world().plan.model);
-            let is_wanted = |role| model.of_group(role).any(|it| model.is_kept_online(it.0));
-            roles(&world.plan).all(|it| !is_wanted(it.0) || serving::group(world, it.0).is_ok())
+        repaired.run_until(OUTAGE_MAX, |lab| {
+            let world = lab.world();
+            let model = &world.plan.model;
+            let is_wanted = |role| model.of_group(role).any(|(id, _)| model.is_kept_online(id));
+            roles(&world.plan)
+                .all(|(role, _)| !is_wanted(role) || serving::group(world, role).is_ok())
         });
         repaired.run_until(QUIET, |_| false);
         Ok(Self {
@@ -93,7 +95,11 @@ impl Standard {
         let (mut groups, mut resources) = (Vec::new(), Vec::new());
         for provider in Provider::all(&self.services, &copy.world().plan) {
             groups.push((provider.role, provider.service.name.clone()));
-            resources.extend(provider.original_names().map(|it| (it.0, it.1.to_owned())));
+            resources.extend(
+                provider
+                    .original_names()
+                    .map(|(id, name)| (id, name.to_owned())),
+            );
         }
         for (id, name) in groups {
             let names = &copy.world().plan.names;
@@ -149,7 +155,8 @@ impl Standard {
         let state = |seen: &Observation, id| seen.resources.get(&id)?.state();
         let mut core = plan.model.of_group(lab_backend::CORE_GROUP);
         let is_online = |seen, id| state(seen, id) == Some(ResourceState::Online);
-        if let Some((id, it)) = core.find(|it| !is_online(&own, it.0) && is_online(&repaired, it.0))
+        if let Some((id, it)) =
+            core.find(|&(id, _)| !is_online(&own, id) && is_online(&repaired, id))
         {
             let state = state(&own, id).map_or("on several nodes", ResourceState::label);
             return Some(format!(

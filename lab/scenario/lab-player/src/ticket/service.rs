@@ -94,7 +94,7 @@ pub(super) struct Provider<'s> {
 pub(super) fn roles(plan: &Plan) -> impl Iterator<Item = (GroupId, &str)> {
     let groups = plan.model.groups.iter();
     let named = groups.map(|(id, it)| (*id, it.name.as_str()));
-    named.filter(|it| ![CORE_GROUP, AVAILABLE_STORAGE].contains(&it.1))
+    named.filter(|(_, name)| ![CORE_GROUP, AVAILABLE_STORAGE].contains(name))
 }
 
 impl Service {
@@ -133,9 +133,12 @@ impl Service {
         let mut resources = BTreeMap::new();
         let mut assign = |fits: &dyn Fn(&Part, &ResourceSettings, &Identity) -> bool| {
             for (index, part) in self.parts.iter().enumerate() {
-                let found = left.iter().position(|it| fits(part, it.1, &it.2));
+                let found = left
+                    .iter()
+                    .position(|(_, settings, identity)| fits(part, settings, identity));
                 if let Some(found) = found.filter(|_| !resources.contains_key(&index)) {
-                    resources.insert(index, left.remove(found).0);
+                    let (id, ..) = left.remove(found);
+                    resources.insert(index, id);
                 }
             }
         };
@@ -171,7 +174,7 @@ impl<'s> Provider<'s> {
                 }
             }
         }
-        candidates.sort_by_key(|it| std::cmp::Reverse(it.0));
+        candidates.sort_by_key(|(fit, _)| std::cmp::Reverse(*fit));
         let mut found: Vec<Self> = Vec::new();
         for (_, new) in candidates {
             let conflicts = |it: &Self| it.role == new.role || it.service.name == new.service.name;

@@ -22,21 +22,32 @@ const EVERY: Duration = Duration::from_secs(1);
 /// The added clients of a lab.
 #[derive(Clone, Debug, Default)]
 pub struct AddedClients {
-    /// By their role, and the first node of their side; `None` for the client on the first side,
-    /// which is also there without a partition.
-    clients: BTreeMap<(GroupId, Option<Station>), Record>,
+    clients: BTreeMap<Place, Record>,
     /// The timelines of those whose side or role has gone.
     gone: Vec<ClientTimeline>,
-    /// The count of the lab's changes, and the version of its database, at the last requests.
-    seen: Option<(u64, Option<PaxosTag>)>,
+    /// The state of the lab at the last requests.
+    seen: Option<Version>,
     next: Timestamp,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Place {
+    role: GroupId,
+    /// The first node of its side; `None` on the first side, which is also there without a partition.
+    side: Option<Station>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Version {
+    changes: u64,
+    database: Option<PaxosTag>,
 }
 
 impl AddedClients {
     /// Returns when [`Self::poll`] is due even if nothing more changes.
     #[must_use]
     pub fn due(&self, world: &dyn Backend) -> Option<Timestamp> {
-        if self.seen.is_none_or(|it| it.0 != world.changes) {
+        if self.seen.is_none_or(|it| it.changes != world.changes) {
             return Some(self.next);
         }
         let own = self.clients.values().filter_map(next_without_change);
@@ -49,7 +60,10 @@ impl AddedClients {
         if now < self.next {
             return;
         }
-        let seen = (world.changes, authority(world).map(|it| it.tag));
+        let seen = Version {
+            changes: world.changes,
+            database: authority(world).map(|it| it.tag),
+        };
         let before = self.seen.replace(seen);
         let is_new = before != Some(seen);
         let is_due = |it: &Record| is_new || next_without_change(it).is_some_and(|it| it <= now);
@@ -57,14 +71,14 @@ impl AddedClients {
             return;
         }
         self.next = now + EVERY;
-        if before.is_none_or(|it| it.1 != seen.1) {
+        if before.is_none_or(|it| it.database != seen.database) {
             self.follow_roles(world);
         }
         let sides = world.networks.sides(world.plan.all());
         self.follow_sides(&sides, world);
         let whole = sides.first().copied().unwrap_or(world.plan.all().into());
-        for ((_, first), client) in self.clients.iter_mut().filter(|it| is_due(it.1)) {
-            let own = sides.iter().find(|it| it.iter().next() == *first);
+        for (place, client) in self.clients.iter_mut().filter(|(_, client)| is_due(client)) {
+            let own = sides.iter().find(|it| it.iter().next() == place.side);
             ask(client, own.copied().unwrap_or(whole), world);
         }
     }
@@ -73,7 +87,7 @@ impl AddedClients {
     #[must_use]
     pub fn timelines(&self, world: &dyn Backend) -> Vec<ClientTimeline> {
         let present = self.clients.iter();
-        let present = present.map(|((_, side), it)| timeline(it, *side, world));
+        let present = present.map(|(place, client)| timeline(client, place.side, world));
         self.gone.iter().cloned().chain(present).collect()
     }
 
@@ -83,29 +97,34 @@ impl AddedClients {
         let roles = roles.filter(|it| **it != CORE_GROUP);
         let paths = roles.filter_map(|it| Some((*it, Path::to_role(*it, EVERY, &world.plan)?)));
         let mut paths: BTreeMap<GroupId, Path> = paths.collect();
-        self.retire(world, |role, _| !paths.contains_key(&role));
-        for ((role, _), client) in &mut self.clients {
-            if let Some((own, path)) = path_of(client).zip(paths.get(role)) {
+        self.retire(world, |it| !paths.contains_key(&it.role));
+        for (place, client) in &mut self.clients {
+            if let Some((own, path)) = path_of(client).zip(paths.get(&place.role)) {
                 own.follow(path, &world.plan);
             }
         }
-        paths.retain(|role, _| !self.clients.contains_key(&(*role, None)));
+        paths.retain(|&role, _| !self.clients.contains_key(&Place { role, side: None }));
         let new = paths.into_iter();
         self.clients
-            .extend(new.map(|(role, it)| ((role, None), client(it))));
+            .extend(new.map(|(role, path)| (Place { role, side: None }, client(path))));
     }
 
     fn follow_sides(&mut self, sides: &[Stations], world: &dyn Backend) {
         let firsts = Vec::from_iter(sides.iter().skip(1).filter_map(|it| it.iter().next()));
-        self.retire(world, |_, side| {
-            side.is_some_and(|it| !firsts.contains(&it))
+        self.retire(world, |place| {
+            place.side.is_some_and(|it| !firsts.contains(&it))
         });
-        for first in firsts {
-            let main = self.clients.iter().filter(|it| it.0.1.is_none());
-            let lacking = main.filter(|it| !self.clients.contains_key(&(it.0.0, Some(first))));
-            let paths = Vec::from_iter(lacking.filter_map(|it| it.1.path().cloned()));
+        for side in firsts.into_iter().map(Some) {
+            let is_lacking = |place: Place| {
+                place.side.is_none() && !self.clients.contains_key(&Place { side, ..place })
+            };
+            let lacking = self.clients.iter().filter(|(place, _)| is_lacking(**place));
+            let paths = Vec::from_iter(lacking.filter_map(|(_, client)| client.path().cloned()));
             for path in paths {
-                let key = (path.role, Some(first));
+                let key = Place {
+                    role: path.role,
+                    side,
+                };
                 // The cut is what keeps it from an answer, so it waits from now on.
                 let answered = true;
                 self.clients.insert(
@@ -119,10 +138,10 @@ impl AddedClients {
         }
     }
 
-    fn retire(&mut self, world: &dyn Backend, is_gone: impl Fn(GroupId, Option<Station>) -> bool) {
-        let gone = self.clients.extract_if(.., |key, _| is_gone(key.0, key.1));
-        self.gone.extend(gone.map(|((_, side), client)| {
-            let mut timeline = timeline(&client, side, world);
+    fn retire(&mut self, world: &dyn Backend, is_gone: impl Fn(&Place) -> bool) {
+        let gone = self.clients.extract_if(.., |key, _| is_gone(key));
+        self.gone.extend(gone.map(|(place, client)| {
+            let mut timeline = timeline(&client, place.side, world);
             timeline.periods.push(Period {
                 from: world.now().into(),
                 state: ClientState::Gone,
@@ -135,7 +154,7 @@ impl AddedClients {
 fn timeline(client: &Record, side: Option<Station>, world: &dyn Backend) -> ClientTimeline {
     ClientTimeline {
         name: None,
-        machine: side.map(|it| world.plan.names.of_machine(it.0.into())),
+        machine: side.map(|Station(number)| world.plan.names.of_machine(number.into())),
         ..client.timeline(world)
     }
 }
@@ -189,7 +208,7 @@ fn ask(client: &mut Record, side: Stations, world: &dyn Backend) {
     path.stand_beside(side, world);
     let looks = match &mut client.worker {
         Worker::Probing(it) => {
-            let took = it.path.send(world).map(|it| it.1);
+            let took = it.path.send(world).map(|(_, took)| took);
             it.path.finish(world, took)
         }
         Worker::Sql(it) => it.work(world),

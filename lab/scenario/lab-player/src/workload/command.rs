@@ -63,9 +63,17 @@ struct Pace {
     every: Duration,
     /// The time of the next write; `None` until the first read has been tried.
     next: Option<Timestamp>,
-    /// The end of the current burst and its number of concurrent writes. During a burst, the next
-    /// write begins as soon as one is acknowledged.
-    burst: (Timestamp, usize),
+    /// The end of the current burst. Until then, the next write begins as soon as one is acknowledged.
+    burst_end: Timestamp,
+    /// The number of concurrent writes in that burst.
+    burst_writes: usize,
+}
+
+/// A write whose command runs.
+#[derive(Clone, Debug)]
+struct Writing {
+    command: CommandId,
+    number: i64,
 }
 
 /// A client of kind `command`.
@@ -76,8 +84,7 @@ pub(crate) struct CommandClient {
     phase: Phase,
     pace: Pace,
     history: SetHistory,
-    /// The commands of the writes that run, each with its number.
-    writing: Vec<(CommandId, i64)>,
+    writing: Vec<Writing>,
     /// The command of a read, and when it began.
     reading: Option<(CommandId, Timestamp)>,
     next_read: Timestamp,
@@ -86,8 +93,9 @@ pub(crate) struct CommandClient {
     failed_over: Option<Timestamp>,
     /// Whether a step of the scenario delays its fault until one read has been attempted.
     is_read_awaited: bool,
-    /// The time of the latest acknowledgement, and the longest latency so far.
-    acknowledged: Option<(Timestamp, Duration)>,
+    /// The time of the latest acknowledgement.
+    acknowledged: Option<Timestamp>,
+    longest_latency: Duration,
     /// A write that began after the scenario was acknowledged.
     has_recovered: bool,
     /// Whether the latest read has succeeded while a write was due, which has not begun yet.
@@ -102,7 +110,8 @@ impl CommandClient {
             pace: Pace {
                 every,
                 next: commands.read.is_none().then_some(Timestamp::ZERO),
-                burst: (Timestamp::ZERO, 1),
+                burst_end: Timestamp::ZERO,
+                burst_writes: 1,
             },
             machine,
             history: SetHistory::new(commands.is_register),
@@ -114,6 +123,7 @@ impl CommandClient {
             failed_over: None,
             is_read_awaited: false,
             acknowledged: None,
+            longest_latency: Duration::ZERO,
             has_recovered: false,
             is_read_fresh: false,
             is_read_slow: false,
@@ -123,11 +133,13 @@ impl CommandClient {
     /// Collects the results of finished commands, and starts those that are due.
     pub(super) fn work(&mut self, now: Timestamp, shell: &mut dyn Shell) -> Vec<Look> {
         let mut ended = Vec::new();
-        self.writing.retain(|(id, number)| {
-            let result = shell.result(*id).map(|(at, it)| (at, *number, it));
+        self.writing.retain(|write| {
+            let result = shell
+                .result(write.command)
+                .map(|(at, finished)| (at, write.number, finished));
             result.map(|it| ended.push(it)).is_none()
         });
-        ended.sort_by_key(|it| it.0);
+        ended.sort_by_key(|(at, ..)| *at);
         let looks = ended
             .iter()
             .flat_map(|(at, number, it)| self.written(*at, *number, it));
@@ -174,21 +186,19 @@ impl CommandClient {
         self.is_read_awaited |= is_served
             && self.phase == Phase::Scenario
             && self.commands.read.is_some()
-            && now >= self.pace.burst.0
+            && now >= self.pace.burst_end
             && !self.history.reads.last().is_some_and(is_recent);
         !self.is_read_awaited
     }
 
     /// Begins a burst: `clients` concurrent writes without pauses, until `until`.
     pub(crate) fn burst(&mut self, now: Timestamp, until: Timestamp, clients: u32) {
-        self.pace.burst = (
-            until,
-            if self.commands.is_register {
-                1
-            } else {
-                clients as usize
-            },
-        );
+        self.pace.burst_end = until;
+        self.pace.burst_writes = if self.commands.is_register {
+            1
+        } else {
+            clients as usize
+        };
         self.pace.next = self.pace.next.map(|_| now);
     }
 
@@ -219,7 +229,8 @@ impl CommandClient {
         self.pace = Pace {
             every: self.pace.every.min(RETRY_EVERY),
             next: Some(now),
-            burst: (Timestamp::ZERO, 1),
+            burst_end: Timestamp::ZERO,
+            burst_writes: 1,
         };
     }
 
@@ -232,7 +243,7 @@ impl CommandClient {
         let running = self
             .writing
             .iter()
-            .filter_map(|it| self.history.write(it.1));
+            .filter_map(|it| self.history.write(it.number));
         let waits = running.map(|it| now.since(it.started.max(from)));
         let later = self
             .history
@@ -241,7 +252,7 @@ impl CommandClient {
             .rev()
             .take_while(|it| it.started >= from);
         let ended = match from {
-            Timestamp::ZERO => self.acknowledged.map(|it| it.1),
+            Timestamp::ZERO => Some(self.longest_latency),
             _ => later
                 .filter_map(|it| Some(it.acknowledged()?.since(it.started)))
                 .max(),
@@ -306,8 +317,8 @@ impl CommandClient {
 
     /// Returns when the pace allows the next write.
     fn write_slot(&self, now: Timestamp) -> Option<Timestamp> {
-        let (until, clients) = self.pace.burst;
-        let has_room = self.writing.len() < if now < until { clients } else { 1 };
+        let is_burst = now < self.pace.burst_end;
+        let has_room = self.writing.len() < if is_burst { self.pace.burst_writes } else { 1 };
         let writes = matches!(self.phase, Phase::Scenario | Phase::LastWrite { .. });
         self.pace.next.filter(|_| writes && has_room)
     }
@@ -338,8 +349,8 @@ impl CommandClient {
             .write
             .replace(WRITE_NUMBER, &number.to_string());
         let command = self.start(line, shell::MESSAGE_BYTES, shell);
-        self.writing.push((command, number));
-        if now >= self.pace.burst.0 {
+        self.writing.push(Writing { command, number });
+        if now >= self.pace.burst_end {
             self.pace.next = Some(now + self.pace.every);
         }
     }
@@ -356,10 +367,8 @@ impl CommandClient {
     fn written(&mut self, at: Timestamp, number: i64, finished: &Finished) -> Vec<Look> {
         let started = self.history.write(number).map_or(at, |it| it.started);
         // The server was not down while it acknowledged other writes.
-        let outage = (
-            self.acknowledged.map_or(started, |it| it.0.max(started)),
-            false,
-        );
+        let silent_since = self.acknowledged.map_or(started, |it| it.max(started));
+        let outage = (silent_since, false);
         if !finished.is_success() {
             self.history
                 .end_write(number, at, Err(finished.describe(0)));
@@ -373,9 +382,9 @@ impl CommandClient {
             // The server is up, so the first read can succeed now.
             self.next_read = at;
         }
-        let took = at.since(started);
-        self.acknowledged = Some((at, self.acknowledged.map_or(took, |it| it.1.max(took))));
-        let stalled = (at.since(outage.0) >= STALL).then_some(outage);
+        self.acknowledged = Some(at);
+        self.longest_latency = self.longest_latency.max(at.since(started));
+        let stalled = (at.since(silent_since) >= STALL).then_some(outage);
         stalled.into_iter().chain([(at, true)]).collect()
     }
 

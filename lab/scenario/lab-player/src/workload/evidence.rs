@@ -87,7 +87,7 @@ fn nothing_at_risk(
     let disks_of = |role| {
         roles::mounted_disks(plan, role)
             .into_iter()
-            .map(move |it| (role, it.0))
+            .map(move |(disk, _)| (role, disk))
     };
     let own: Vec<(GroupId, DiskId)> = failovers.roles().flat_map(disks_of).collect();
     let is_shared = |it: &&Disk| it.mount.as_ref().is_some_and(|it| it.volume.is_some());
@@ -97,7 +97,7 @@ fn nothing_at_risk(
         .filter(is_shared)
         .map(|it| it.id)
         .collect();
-    let mut exposed = own.iter().filter(|it| is_exposed(it.1)).peekable();
+    let mut exposed = own.iter().filter(|(_, disk)| is_exposed(*disk)).peekable();
     let what = if exposed.peek().is_some() {
         let has_data = |(role, disk): &(GroupId, DiskId)| {
             is_used(client, failovers, *role, &applications.file_changes(*disk))
@@ -147,7 +147,11 @@ fn own_disks_untested(
     });
     // A file that changed with the last write may be the data, and that on the own disk only a log.
     let since = if is_exposed { last } else { first };
-    if let Some((_, file)) = files.elsewhere.as_ref().filter(|it| it.0 >= since) {
+    if let Some((_, file)) = files
+        .elsewhere
+        .as_ref()
+        .filter(|(changed, _)| *changed >= since)
+    {
         return Some(format!(
             "{file} changed during the writes, and keeps what was not synced at a power-off; name \
              its directory in the node's `own-disk`"
@@ -213,7 +217,7 @@ fn unused_disk(
         changes.extend(of_disk);
     }
     let is_used = is_used(client, failovers, role, &changes);
-    let paths: Vec<&str> = disks.iter().map(|it| it.1).collect();
+    let paths: Vec<&str> = disks.iter().map(|(_, path)| *path).collect();
     (!is_used && !disks.is_empty()).then(|| {
         format!(
             "the application wrote to the disk that {name} mounts at {} only as it started, not \

@@ -251,7 +251,8 @@ impl Role {
                     return None;
                 }
                 self.restartable.extend(&self.attempted);
-                (node, self.restarting.take()?.1)
+                let (_, began) = self.restarting.take()?;
+                (node, began)
             }
         };
         let (from, since) = self.started.replace((node, place))?;
@@ -295,7 +296,7 @@ impl Role {
             ResourceState::Online => {
                 self.online.push(at);
                 self.restartable.insert(resource);
-                let restart = self.restarting.take_if(|it| it.0 == resource);
+                let restart = self.restarting.take_if(|(program, _)| *program == resource);
                 restart.map(|(_, began)| began)
             }
             _ => None,

@@ -73,7 +73,7 @@ impl Writer {
         let server = self.path.server(backend);
         (
             backend.now(),
-            server.is_some_and(|(at, _)| self.read_back(backend, at, 0..SLOTS)),
+            server.is_some_and(|it| self.read_back(backend, it.node, 0..SLOTS)),
         )
     }
 

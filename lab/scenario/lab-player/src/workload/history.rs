@@ -24,7 +24,25 @@ pub(super) struct Call {
 struct Value {
     write: Option<Call>,
     /// The end of the read that ended first, and the beginning of the one that began last.
-    reads: Option<(Timestamp, Timestamp)>,
+    reads: Option<Call>,
+}
+
+/// A time in which a value was in the register: all of it, or some moment of it.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Zone {
+    from: Timestamp,
+    until: Timestamp,
+    value: u32,
+}
+
+impl Call {
+    /// Returns the later beginning and the earlier end of two calls.
+    fn narrowed(self, other: Self) -> Self {
+        Self {
+            began: self.began.max(other.began),
+            ended: self.ended.min(other.ended),
+        }
+    }
 }
 
 /// All calls of a register.
@@ -41,8 +59,7 @@ impl History {
 
     pub(super) fn read(&mut self, value: u32, call: Call) {
         let reads = &mut self.values.entry(value).or_default().reads;
-        let (ended, began) = reads.unwrap_or((call.ended, call.began));
-        *reads = Some((ended.min(call.ended), began.max(call.began)));
+        *reads = Some(reads.unwrap_or(call).narrowed(call));
     }
 
     /// Adds the calls that another client has made of the same register.
@@ -51,70 +68,89 @@ impl History {
             if let Some(write) = calls.write {
                 self.wrote(*value, write);
             }
-            if let Some((ended, began)) = calls.reads {
-                self.read(*value, Call { began, ended });
+            if let Some(reads) = calls.reads {
+                self.read(*value, reads);
             }
         }
     }
 
     /// Returns why the history is not linearizable; `None` if it is.
     pub(super) fn objection(&self) -> Option<String> {
-        let mut spans: Vec<(Timestamp, Timestamp, u32)> = Vec::new();
-        let mut moments: Vec<(Timestamp, Timestamp, u32)> = Vec::new();
+        let mut spans = Vec::new();
+        let mut moments = Vec::new();
         let mut first = None;
-        for (value, calls) in &self.values {
-            let (ended, began) = match (calls.write, calls.reads) {
+        for (&value, calls) in &self.values {
+            let Call { began, ended } = match (calls.write, calls.reads) {
                 // An unanswered write whose value was never read may not have taken effect.
                 (Some(write), None) if write.ended == Timestamp::NEVER => continue,
-                (Some(write), None) => (write.ended, write.began),
-                (Some(write), Some((ended, _))) if ended < write.began => {
+                (Some(write), None) => write,
+                (Some(write), Some(reads)) if reads.ended < write.began => {
                     return Some(format!("{value} was read before it was written"));
                 }
-                (Some(write), Some((ended, began))) => {
-                    (ended.min(write.ended), began.max(write.began))
-                }
+                (Some(write), Some(reads)) => reads.narrowed(write),
                 // A value that was never written is the register's initial value.
                 (None, reads) => {
                     if let Some(other) = first.replace(value) {
                         return Some(format!("{other} and {value} were read, and never written"));
                     }
-                    (
-                        Timestamp::ZERO,
-                        reads.map_or(Timestamp::ZERO, |(_, began)| began),
-                    )
+                    Call {
+                        began: reads.map_or(Timestamp::ZERO, |it| it.began),
+                        ended: Timestamp::ZERO,
+                    }
                 }
             };
-            match ended < began {
-                true => spans.push((ended, began, *value)),
-                false => moments.push((began, ended, *value)),
-            }
+            let zones = if ended < began {
+                &mut spans
+            } else {
+                &mut moments
+            };
+            zones.push(Zone {
+                from: began.min(ended),
+                until: began.max(ended),
+                value,
+            });
         }
         overlap(spans, &moments)
     }
 }
 
-fn overlap(
-    mut spans: Vec<(Timestamp, Timestamp, u32)>,
-    moments: &[(Timestamp, Timestamp, u32)],
-) -> Option<String> {
+fn overlap(mut spans: Vec<Zone>, moments: &[Zone]) -> Option<String> {
     spans.sort_unstable();
-    let both = spans.windows(2).find(|pair| pair[1].0 < pair[0].1);
-    if let Some([(.., one), (from, _, other)]) = both {
+    let both = spans.windows(2).find(|pair| pair[1].from < pair[0].until);
+    if let Some(
+        [
+            Zone { value: one, .. },
+            Zone {
+                from, value: other, ..
+            },
+        ],
+    ) = both
+    {
         return Some(format!(
             "{one} was still read after {other} had been there, which was at {:.3} s",
             seconds(*from)
         ));
     }
-    moments.iter().find_map(|(began, ended, value)| {
-        let before = spans.partition_point(|(from, ..)| from < began);
-        let (_, until, other) = spans.get(before.checked_sub(1)?)?;
-        (ended < until).then(|| {
-            format!(
-                "{other} was read after {value} had been written, which was at {:.3} s",
-                seconds(*ended)
-            )
-        })
-    })
+    moments.iter().find_map(
+        |Zone {
+             from: began,
+             until: ended,
+             value,
+         }| {
+            let before = spans.partition_point(|span| span.from < *began);
+            let Zone {
+                until,
+                value: other,
+                ..
+            } = spans.get(before.checked_sub(1)?)?;
+            (ended < until).then(|| {
+                format!(
+                    "{other} was read after {value} had been written, which was at {:.3} s",
+                    seconds(*ended)
+                )
+            })
+        },
+    )
 }
 
 fn seconds(at: Timestamp) -> f64 {

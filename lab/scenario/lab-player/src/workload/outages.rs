@@ -24,6 +24,13 @@ pub(super) struct Outage {
     last_failure: Timestamp,
 }
 
+/// The reason for which requests got no answer from a time on.
+#[derive(Clone, Debug)]
+pub(super) struct Obstructed {
+    pub(super) at: Timestamp,
+    pub(super) obstacle: Obstacle,
+}
+
 impl Record {
     pub(super) fn see(&mut self, (at, answers): Look) {
         self.last = self.last.max(at);
@@ -57,33 +64,40 @@ impl Record {
         let Some(obstacle) = self.path().map(|it| it.obstacle(backend)) else {
             return;
         };
-        if self.obstacles.last().is_none_or(|it| it.1 != obstacle) {
-            self.obstacles.push((at, obstacle));
+        if self
+            .obstacles
+            .last()
+            .is_none_or(|it| it.obstacle != obstacle)
+        {
+            self.obstacles.push(Obstructed { at, obstacle });
         }
     }
 
     /// Returns the reason for the largest part of an outage, or the one that keeps it from ending.
     /// Only a modelled client knows it.
     pub(crate) fn cause_of(&self, outage: Range<Timestamp>) -> Option<Obstacle> {
-        let latest = self.obstacles.last().map(|it| it.1);
+        let latest = self.obstacles.last().map(|it| it.obstacle);
         if latest == Some(Obstacle::NoProbePort) && outage.end >= self.last {
             return latest;
         }
         let (mut parts, mut end) = (BTreeMap::<_, Duration>::new(), outage.end);
-        let before = &self.obstacles[..self.obstacles.partition_point(|it| it.0 < end)];
-        for &(at, obstacle) in before.iter().rev() {
+        let before = &self.obstacles[..self.obstacles.partition_point(|it| it.at < end)];
+        for &Obstructed { at, obstacle } in before.iter().rev() {
             *parts.entry(obstacle).or_default() += end.since(at.max(outage.start));
             end = at;
             if at <= outage.start {
                 break;
             }
         }
-        Some(parts.into_iter().max_by_key(|it| it.1)?.0)
+        let (longest, _) = parts.into_iter().max_by_key(|(_, length)| *length)?;
+        Some(longest)
     }
 
     /// Returns whether its latest unanswered request waited for a timer of its own.
     pub(crate) fn awaits_own_timer(&self) -> bool {
-        self.obstacles.last().is_some_and(|it| it.1.expires())
+        self.obstacles
+            .last()
+            .is_some_and(|it| it.obstacle.expires())
     }
 
     /// Returns whether the client's latest attempt was answered, and the answer came after `time`.
@@ -184,7 +198,8 @@ impl Record {
 
     /// Returns the part of an outage that rests on assumed start times.
     pub(crate) fn assumed_of(&self, outage: Range<Timestamp>, of: &dyn Backend) -> Option<Millis> {
-        let role = of.plan.names.group(&self.workload.target.as_ref()?.0)?;
+        let (group, _) = self.workload.target.as_ref()?;
+        let role = of.plan.names.group(group)?;
         Millis::nonzero(assumed_part(&of.log, &of.plan, role, outage))
     }
 

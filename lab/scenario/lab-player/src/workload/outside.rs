@@ -63,7 +63,7 @@ impl Record {
                 .workload
                 .target
                 .iter()
-                .filter_map(|it| plan.names.group(&it.0))
+                .filter_map(|(group, _)| plan.names.group(group))
                 .collect(),
         }
     }
@@ -104,7 +104,7 @@ impl Record {
         let failovers = &Vec::from_iter(
             starts
                 .iter()
-                .filter(|it| roles.is_empty() || roles.contains(&it.0))
+                .filter(|(role, _)| roles.is_empty() || roles.contains(role))
                 .map(explained),
         );
         let suspects = Suspects { steps, failovers };

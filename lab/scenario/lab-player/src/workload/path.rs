@@ -7,7 +7,7 @@ mod roaming;
 use std::time::Duration;
 
 use base::restype::{ResourceKind, Runner};
-use base::{GroupId, NodeId, ResourceId, Rng, Timestamp};
+use base::{GroupId, NetworkId, NodeId, ResourceId, Rng, Timestamp};
 use lab_backend::backend::{Backend, Look};
 use lab_backend::serving;
 use lab_environment::net::Station;
@@ -74,7 +74,8 @@ impl Path {
             ..Self::of(
                 workload.kind,
                 settings.group,
-                (route, services),
+                route,
+                services,
                 workload.every,
             )
         })
@@ -83,7 +84,8 @@ impl Path {
     fn of(
         kind: WorkloadKind,
         role: GroupId,
-        (route, services): (Route, Vec<ResourceId>),
+        route: Route,
+        services: Vec<ResourceId>,
         every: Duration,
     ) -> Self {
         Self {
@@ -120,9 +122,9 @@ impl Path {
     /// Sends a request; returns the node that gets it, and the time that the networks take.
     pub(super) fn send(&mut self, backend: &dyn Backend) -> Option<(NodeId, Duration)> {
         let backoff = std::mem::take(&mut self.backoff);
-        let (node, network) = self.server(backend)?;
+        let Server { node, network } = self.server(backend)?;
         self.reached = Some(node);
-        let delay = self.delay(backend, (node, network));
+        let delay = self.delay(backend, node, network);
         if delay.is_none() && self.kind != WorkloadKind::Ping {
             self.backoff = (backoff * 2).clamp(RETRANSMIT_MIN, RETRANSMIT_MAX);
         }
@@ -153,10 +155,7 @@ impl Path {
         let Route::Name(name) = &self.route else {
             return false;
         };
-        let works = |it: &String| {
-            server_at(backend, self.station, it)
-                .is_some_and(|it| serves(&self.services, backend, it.0))
-        };
+        let works = |address: &String| self.is_served_at(address, backend);
         name.keeps_connection
             && !name.is_connected()
             && (name.resolver.cached().iter().any(works)
@@ -168,8 +167,18 @@ impl Path {
                         .any(works)))
     }
 
+    fn is_served_at(&self, address: &str, backend: &dyn Backend) -> bool {
+        server_at(backend, self.station, address)
+            .is_some_and(|it| serves(&self.services, backend, it.node))
+    }
+
     /// Draws the round trip to a server, and that of a write to its synchronous copies.
-    fn delay(&mut self, backend: &dyn Backend, (node, network): Server) -> Option<Duration> {
+    fn delay(
+        &mut self,
+        backend: &dyn Backend,
+        node: NodeId,
+        network: Option<NetworkId>,
+    ) -> Option<Duration> {
         let mut round_trip = |from: Station, to: NodeId, on| {
             backend.networks.round_trip(from, to.into(), on).delay_of(
                 REQUEST_BYTES,
@@ -237,7 +246,7 @@ fn route(workload: &Workload, target: ResourceId, plan: &Plan) -> Option<Route> 
             let mut names = model
                 .providers_of(target, |_| true)
                 .into_iter()
-                .chain(role().map(|it| it.0));
+                .chain(role().map(|(id, _)| id));
             names
                 .find_map(of_name)
                 .or(Some(Route::Addresses(addresses)))
@@ -271,10 +280,10 @@ fn services_behind(target: ResourceId, plan: &Plan) -> Vec<ResourceId> {
     let ranked: Vec<_> = role
         .filter_map(|(id, it)| Some((rank(id, it.kind())?, id)))
         .collect();
-    let best = ranked.iter().map(|it| it.0).min();
+    let best = ranked.iter().map(|(rank, _)| *rank).min();
     ranked
         .iter()
-        .filter(|it| Some(it.0) == best)
-        .map(|it| it.1)
+        .filter(|(rank, _)| Some(*rank) == best)
+        .map(|(_, id)| *id)
         .collect()
 }

@@ -19,7 +19,7 @@ impl Prober {
             return Vec::new();
         }
         let real = self.of_address.as_ref().and_then(|it| backend.probes(it));
-        let took = self.path.send(backend).map(|it| it.1);
+        let took = self.path.send(backend).map(|(_, took)| took);
         let modelled = self.path.finish(backend, took);
         real.map_or(modelled, |looks| {
             // The machine itself answers real probes, whatever becomes of the service.

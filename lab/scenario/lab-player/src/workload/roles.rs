@@ -46,7 +46,9 @@ pub(super) fn mentioned(commands: &WorkloadCommands, plan: &Plan) -> BTreeSet<Gr
 
 /// Returns the resources of a role that run a program of the user's.
 pub(crate) fn programs(plan: &Plan, role: GroupId) -> BTreeSet<ResourceId> {
-    let own = plan.programs_of_resources().filter(|it| it.1.group == role);
+    let own = plan
+        .programs_of_resources()
+        .filter(|(_, program)| program.group == role);
     own.map(|(id, _)| id).collect()
 }
 

@@ -16,7 +16,10 @@ use super::resolver::Resolver;
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(21);
 
 /// A node that a client has reached, with the network of the address if that is known.
-pub(super) type Server = (NodeId, Option<NetworkId>);
+pub(super) struct Server {
+    pub(super) node: NodeId,
+    pub(super) network: Option<NetworkId>,
+}
 
 /// The way to a server.
 #[derive(Clone, Debug)]
@@ -40,8 +43,8 @@ impl Route {
             Self::Addresses(all) => all
                 .iter()
                 .filter_map(|it| answering(backend, client, *it))
-                .find(|it| serves(it.0)),
-            Self::Name(name) => name.connect(backend, client).filter(|it| serves(it.0)),
+                .find(|it| serves(it.node)),
+            Self::Name(name) => name.connect(backend, client).filter(|it| serves(it.node)),
             Self::Host(network) => {
                 let reaches = |node: &NodeId| match *network {
                     _ if client == (*node).into() => backend.networks.has_link(client),
@@ -53,7 +56,10 @@ impl Route {
                     .iter()
                     .filter(|it| serves(*it))
                     .find(reaches);
-                node.map(|it| (it, *network))
+                node.map(|node| Server {
+                    node,
+                    network: *network,
+                })
             }
         }
     }
@@ -162,7 +168,10 @@ fn answering(backend: &dyn Backend, station: Station, resource: ResourceId) -> O
         .iter()
         .filter(works)
         .find(answers)
-        .map(|it| (it, Some(network)))
+        .map(|node| Server {
+            node,
+            network: Some(network),
+        })
 }
 
 pub(super) fn address_of(parameters: &ResourceParameters) -> Option<(NetworkId, &str)> {

@@ -96,7 +96,7 @@ impl SqlClient {
             .path
             .clone()
             .server(backend)
-            .map(|(node, _)| self.lost(self.has(node, backend), suspects));
+            .map(|server| self.lost(self.has(server.node, backend), suspects));
         let why = match (self.commits.is_empty(), &lost) {
             (true, _) => Some("no write was acknowledged"),
             (_, None) if model.is_none() => Some("the instance did not answer at the end"),
@@ -114,7 +114,9 @@ impl SqlClient {
     }
 
     fn lost(&self, is_stored: impl Fn(Commit) -> bool, suspects: Suspects<'_>) -> Vec<LostWrites> {
-        let lost = (1..).zip(&self.commits).filter(|it| !is_stored(*it.1));
+        let lost = (1..)
+            .zip(&self.commits)
+            .filter(|(_, commit)| !is_stored(**commit));
         let lost = lost.map(|(number, commit)| Lost {
             number,
             started: commit.at,

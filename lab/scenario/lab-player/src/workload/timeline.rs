@@ -61,14 +61,10 @@ impl Record {
             .into_iter()
             .chain(self.served.first().map(|it| it.from));
         let first = first.min().unwrap_or(Timestamp::NEVER);
-        let early = self.obstacles.iter().take_while(|it| it.0 < first);
-        let starting = early.map(|(at, it)| {
-            (
-                *at,
-                ClientState::Starting {
-                    why: Some(it.now()),
-                },
-            )
+        let early = self.obstacles.iter().take_while(|it| it.at < first);
+        let starting = early.map(|it| {
+            let why = Some(it.obstacle.now());
+            (it.at, ClientState::Starting { why })
         });
         let before = [0].into_iter().chain(self.served.iter().map(|it| it.saved));
         let served = self.served.iter().zip(before).map(|(it, before)| {
@@ -81,7 +77,7 @@ impl Record {
             (it.from, state)
         });
         let mut all = Vec::from_iter(starting.chain(served).chain(self.waits()));
-        all.sort_by_key(|it| it.0);
+        all.sort_by_key(|(from, _)| *from);
         let period = |(from, state): (Timestamp, _)| Period {
             from: from.into(),
             state,
@@ -98,11 +94,11 @@ impl Record {
     /// Returns the outages, each divided by its reasons.
     fn waits(&self) -> impl Iterator<Item = (Timestamp, ClientState)> {
         self.all_outages().flat_map(|outage| {
-            let known = self.obstacles.partition_point(|it| it.0 <= outage.start);
+            let known = self.obstacles.partition_point(|it| it.at <= outage.start);
             let (earlier, later) = self.obstacles.split_at(known);
-            let later = later.iter().take_while(move |it| it.0 < outage.end);
-            let parts = [(outage.start, earlier.last().map(|it| it.1))].into_iter();
-            let parts = parts.chain(later.map(|it| (it.0, Some(it.1))));
+            let later = later.iter().take_while(move |it| it.at < outage.end);
+            let parts = [(outage.start, earlier.last().map(|it| it.obstacle))].into_iter();
+            let parts = parts.chain(later.map(|it| (it.at, Some(it.obstacle))));
             parts.map(move |(at, why)| {
                 let (since, why) = (outage.start.into(), why.map(super::Obstacle::now));
                 (at, ClientState::Waiting { since, why })

@@ -33,7 +33,7 @@ pub fn volume_path(plan: &Plan, disk: DiskId) -> Option<String> {
             _ => None,
         });
     let mut volumes = Vec::from_iter(volumes);
-    volumes.sort_by_key(|it| it.0);
+    volumes.sort_by_key(|(group, ..)| *group);
     let is_mounted = |disk| {
         plan.disks
             .iter()
@@ -45,12 +45,12 @@ pub fn volume_path(plan: &Plan, disk: DiskId) -> Option<String> {
     };
     let (named, numbered): (Vec<_>, Vec<_>) = volumes
         .into_iter()
-        .partition(|it| is_number(it.2) || is_mounted(it.1));
+        .partition(|&(_, disk, name)| is_number(name) || is_mounted(disk));
     let free = (1..).map(|it| format!("Volume{it}"));
-    let mut free = free.filter(|name| named.iter().all(|it| it.2 != name));
-    let name = match named.iter().find(|it| it.1 == disk) {
-        Some(volume) => volume.2.to_owned(),
-        None => free.nth(numbered.iter().position(|it| it.1 == disk)?)?,
+    let mut free = free.filter(|name| named.iter().all(|(.., taken)| taken != name));
+    let name = match named.iter().find(|(_, of, _)| *of == disk) {
+        Some(&(.., name)) => name.to_owned(),
+        None => free.nth(numbered.iter().position(|(_, of, _)| *of == disk)?)?,
     };
     Some(format!("{}\\{name}", base::property::SHARED_VOLUMES_ROOT))
 }

@@ -86,8 +86,9 @@ pub struct Underway {
     before: Before,
     /// The node that has answered a request for a change, until the last part has begun.
     asked: Option<NodeId>,
-    /// The number of requests that were sent again, and when the next one is due.
-    retry: (u32, Option<Timestamp>),
+    /// How often its request was sent again.
+    retried: u32,
+    retry_at: Option<Timestamp>,
 }
 
 impl Underway {
@@ -100,7 +101,8 @@ impl Underway {
             outcome: Outcome::Succeeded,
             before: Before::default(),
             asked: None,
-            retry: (0, None),
+            retried: 0,
+            retry_at: None,
         }
     }
 
@@ -165,7 +167,7 @@ impl Underway {
     #[must_use]
     pub fn deadline(&self) -> Option<Timestamp> {
         match self.left.front()? {
-            Part::Reply(_) => self.retry.1,
+            Part::Reply(_) => self.retry_at,
             Part::Task(task) => task.deadline(),
             Part::Service(service) => service.deadline(),
             Part::Commit(_) => None,
@@ -176,7 +178,7 @@ impl Underway {
     /// after a change of its possible owners. Returns whether the reply is to be ignored for that
     /// reason.
     pub fn retries(&mut self, world: &mut dyn Backend) -> bool {
-        let ([request], ..RETRIES) = (&self.requests[..], self.retry.0) else {
+        let ([request], ..RETRIES) = (&self.requests[..], self.retried) else {
             return false;
         };
         let Some(asked) = world.asked(*request).filter(|it| {
@@ -191,14 +193,13 @@ impl Underway {
         }) else {
             return false;
         };
-        if world.now() >= *self.retry.1.get_or_insert(world.now() + RETRY_AFTER) {
+        if world.now() >= *self.retry_at.get_or_insert(world.now() + RETRY_AFTER) {
             let (node, command) = (asked.node, asked.command.clone());
             let again = requests::call(world, node, command);
-            (self.requests, self.left, self.retry) = (
-                vec![again],
-                [Part::Reply(again)].into(),
-                (self.retry.0 + 1, None),
-            );
+            self.requests = vec![again];
+            self.left = [Part::Reply(again)].into();
+            self.retried += 1;
+            self.retry_at = None;
         }
         true
     }

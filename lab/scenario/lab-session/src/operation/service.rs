@@ -121,7 +121,11 @@ impl ServiceWait {
         let live = world.live();
         let snapshots = live.iter().filter_map(|it| world.snapshot(it));
         let mut members = snapshots.filter(|it| it.state != NodeState::Joining);
-        let counts = |it: &node::NodeSnapshot| it.view.is_some_and(|it| it.1.contains(self.node));
+        let counts = |member: &node::NodeSnapshot| {
+            member
+                .view
+                .is_some_and(|(_, nodes)| nodes.contains(self.node))
+        };
         world.snapshot(self.node).is_some_and(is_active) || members.all(|it| !counts(it))
     }
 
@@ -131,7 +135,7 @@ impl ServiceWait {
         let Some(own) = world.snapshot(self.node).filter(|it| is_active(it)) else {
             return false;
         };
-        let members = own.view.map(|it| it.1).unwrap_or_default();
+        let members = own.view.map(|(_, members)| members).unwrap_or_default();
         let members = members.intersection(world.live());
         let mut snapshots = members.iter().filter_map(|it| world.snapshot(it));
         snapshots.all(|it| {

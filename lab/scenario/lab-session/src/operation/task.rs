@@ -22,7 +22,11 @@ const RETRY: Duration = Duration::from_millis(250);
 const NO_QUORUM_MAX: Duration = Duration::from_secs(90);
 
 /// A member, with the incarnation (run) of its cluster service.
-type Member = (NodeId, Incarnation);
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Member {
+    node: NodeId,
+    incarnation: Incarnation,
+}
 
 #[derive(Clone, Copy, Debug)]
 enum State {
@@ -87,7 +91,7 @@ impl TaskWait {
         match self.state {
             // Keep waiting: an active member always replies, if only to say that it is not
             // responsible any more.
-            State::Asked(asked, _) if active(world, asked.0).map(member) == Some(asked) => {
+            State::Asked(asked, _) if active(world, asked.node).map(member) == Some(asked) => {
                 return None;
             }
             State::Idle(Some((last, retry_at))) if last == responsible && now < retry_at => {
@@ -97,7 +101,7 @@ impl TaskWait {
             State::Idle(_) => {}
         }
         let task = self.task;
-        let request = requests::call(world, responsible.0, AdminCommand::AwaitTask { task });
+        let request = requests::call(world, responsible.node, AdminCommand::AwaitTask { task });
         self.state = State::Asked(responsible, request);
         None
     }
@@ -154,5 +158,8 @@ fn active(world: &dyn Backend, node: NodeId) -> Option<&NodeSnapshot> {
 }
 
 fn member(snapshot: &NodeSnapshot) -> Member {
-    (snapshot.node, snapshot.incarnation)
+    Member {
+        node: snapshot.node,
+        incarnation: snapshot.incarnation,
+    }
 }

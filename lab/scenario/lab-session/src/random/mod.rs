@@ -85,7 +85,11 @@ impl<'a> Generator<'a> {
     }
 
     fn word(&mut self, word: &str) -> Option<String> {
-        if let Some((_, value)) = self.bound.iter().find(|it| it.0 == word) {
+        if let Some((_, value)) = self
+            .bound
+            .iter()
+            .find(|(placeholder, _)| *placeholder == word)
+        {
             return Some(value.clone());
         }
         if let Some((least, most)) = word.split_once("..") {

@@ -105,7 +105,7 @@ const TYPE: Table = &[
 /// Draws a property and a value from the table with this name, and formats them as the YAML keys
 /// `name` and `value`. Returns `None` if the Windows release lacks the property.
 pub(super) fn draw(table: &str, release: Generation, rng: &mut Rng) -> Option<String> {
-    let (_, owner, table) = TABLES.iter().find(|it| it.0 == table)?;
+    let (_, owner, table) = TABLES.iter().find(|(name, ..)| *name == table)?;
     let (name, values) = *rng.pick(table)?;
     let value = rng.pick(values)?;
     let mut known = owner.declared();
@@ -153,7 +153,10 @@ mod tests {
             let acting = acting.filter(|it| it.writable && !object.only_keeps(it.name));
             effective.extend(acting.map(|it| it.name));
         }
-        let drawn = TABLES.iter().flat_map(|it| it.2).map(|(name, _)| *name);
+        let drawn = TABLES
+            .iter()
+            .flat_map(|(.., table)| *table)
+            .map(|(name, _)| *name);
         // The catalog has a separate template for `NodeWeight`.
         let listed: BTreeSet<&str> = drawn.chain(["NodeWeight"]).collect();
         let differing: Vec<_> = effective.symmetric_difference(&listed).collect();

@@ -61,13 +61,28 @@ enum Probe {
     Calls(calls::Probe),
 }
 
-/// A target's name with its check.
-type Named = (String, Probe);
+/// An object that a fault should hit.
+#[derive(Clone, Debug)]
+struct Target {
+    name: String,
+    probe: Probe,
+    finding: Finding,
+}
+
+impl Target {
+    fn new(name: String, probe: Probe) -> Self {
+        Self {
+            name,
+            probe,
+            finding: Finding::Pending(String::new()),
+        }
+    }
+}
 
 /// An injected fault, with the results for its targets.
 #[derive(Clone, Debug)]
 pub struct Injection {
-    targets: Vec<(Named, Finding)>,
+    targets: Vec<Target>,
     /// The process whose confirmation was missing at the last check.
     unconfirmed: Option<String>,
 }
@@ -75,17 +90,17 @@ pub struct Injection {
 impl Injection {
     /// Records the targets and their state before the fault is injected.
     pub(super) fn before(kind: &FaultKind, made: &[Made], world: &dyn Backend) -> Self {
-        let mut targets: Vec<Named> = made
+        let mut targets: Vec<Target> = made
             .iter()
             .flat_map(|it| of(it, made, kind, world))
             .collect();
         if targets.is_empty() {
             let nothing = Finding::missed("the lab has nothing of the kind");
-            targets.push(("its target".to_owned(), Probe::Known(nothing)));
+            targets.push(Target::new("its target".to_owned(), Probe::Known(nothing)));
         }
-        let unchecked = |it| (it, Finding::Pending(String::new()));
+
         Self {
-            targets: targets.into_iter().map(unchecked).collect(),
+            targets,
             unconfirmed: None,
         }
     }
@@ -93,7 +108,7 @@ impl Injection {
     /// Checks the undecided targets again.
     pub fn check(&mut self, world: &dyn Backend) {
         self.unconfirmed = world.unconfirmed();
-        for ((_, probe), finding) in &mut self.targets {
+        for Target { probe, finding, .. } in &mut self.targets {
             if let Finding::Pending(_) = finding {
                 *finding = match probe {
                     Probe::Known(finding) => finding.clone(),
@@ -113,14 +128,14 @@ impl Injection {
     /// Returns whether every target is known to be hit or missed.
     #[must_use]
     pub fn is_decided(&self) -> bool {
-        let mut findings = self.targets.iter().map(|(_, finding)| finding);
+        let mut findings = self.targets.iter().map(|it| &it.finding);
         findings.all(|it| matches!(it, Finding::Hit(_) | Finding::Missed(_)))
     }
 
     /// Returns the targets for the report; an undecided one counts as not hit.
     #[must_use]
     pub fn targets(&self) -> Vec<FaultTarget> {
-        let target = |((name, _), finding): &(Named, Finding)| FaultTarget {
+        let target = |Target { name, finding, .. }: &Target| FaultTarget {
             name: name.clone(),
             hit: matches!(finding, Finding::Hit(_)),
             observed: match (finding, &self.unconfirmed) {
@@ -136,14 +151,14 @@ impl Injection {
     #[must_use]
     pub fn misses(&self) -> Option<String> {
         let all = self.targets().into_iter().zip(&self.targets);
-        let missed = all.filter(|(_, (_, finding))| matches!(finding, Finding::Missed(_)));
+        let missed = all.filter(|(_, target)| matches!(target.finding, Finding::Missed(_)));
         FaultTarget::misses(&missed.map(|(target, _)| target).collect::<Vec<_>>())
     }
 }
 
-/// Returns the name and the check of each object that the backend action `made` should hit. `whole`
+/// Returns each object that the backend action `made` should hit. `whole`
 /// has all backend actions that the lab file's fault translates to, including `made`.
-fn of(made: &Made, whole: &[Made], kind: &FaultKind, world: &dyn Backend) -> Vec<Named> {
+fn of(made: &Made, whole: &[Made], kind: &FaultKind, world: &dyn Backend) -> Vec<Target> {
     match made {
         Made::Fault(Fault::Machine(node, fault)) => {
             vec![machines::of((*node).into(), Some(*fault), world)]
@@ -152,7 +167,7 @@ fn of(made: &Made, whole: &[Made], kind: &FaultKind, world: &dyn Backend) -> Vec
         Made::Other(station, fault) => vec![machines::of(*station, *fault, world)],
         Made::Nothing(station, why) => {
             let name = world.plan.names.of_machine(station.0.into());
-            vec![(name, Probe::Known(Finding::missed(why)))]
+            vec![Target::new(name, Probe::Known(Finding::missed(why)))]
         }
         Made::Rules(rules) => networks::of(rules, true, kind, world),
         Made::Lift(rules) => networks::of(rules, false, kind, world),
@@ -168,15 +183,24 @@ fn of(made: &Made, whole: &[Made], kind: &FaultKind, world: &dyn Backend) -> Vec
         Made::Fault(Fault::VolumeCorrupted(disk)) => vec![storage::of_dirty_bit(*disk, world)],
         Made::Fault(Fault::RootCorrupted(disk)) => {
             let damaged = Finding::hit("its root directory is overwritten");
-            vec![(world.plan.names.of_disk(*disk), Probe::Known(damaged))]
+            vec![Target::new(
+                world.plan.names.of_disk(*disk),
+                Probe::Known(damaged),
+            )]
         }
         Made::Fault(Fault::TableCorrupted(disk)) => {
             let damaged = Finding::hit("its partition table is overwritten");
-            vec![(world.plan.names.of_disk(*disk), Probe::Known(damaged))]
+            vec![Target::new(
+                world.plan.names.of_disk(*disk),
+                Probe::Known(damaged),
+            )]
         }
         Made::Fault(Fault::ArrayPower(array)) => {
             let restarted = Finding::hit("its target has lost its sessions and restarted");
-            vec![(world.plan.names.of_array(*array), Probe::Known(restarted))]
+            vec![Target::new(
+                world.plan.names.of_array(*array),
+                Probe::Known(restarted),
+            )]
         }
         Made::Fault(Fault::Resource(resource, behaviour, scope))
             if *scope != Scope::ALL || *behaviour == Behaviour::Flapping =>
@@ -186,7 +210,9 @@ fn of(made: &Made, whole: &[Made], kind: &FaultKind, world: &dyn Backend) -> Vec
                 _ => None,
             });
             vec![calls::of(
-                (*resource, *behaviour, *scope),
+                *resource,
+                *behaviour,
+                *scope,
                 nodes.collect(),
                 world,
             )]

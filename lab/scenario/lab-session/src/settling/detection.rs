@@ -193,9 +193,10 @@ impl Sign {
         match self {
             Self::Removed(node) => {
                 let is_hung = world.machine(node).is_some_and(|it| it.hung);
-                let view = |other| Some(world.snapshot(other)?.view?.1);
+                let view = |other| world.snapshot(other)?.view;
                 !is_hung
-                    && !live.any(|peer| view(peer).is_some_and(|members| members.contains(node)))
+                    && !live
+                        .any(|peer| view(peer).is_some_and(|(_, members)| members.contains(node)))
             }
             Self::Failed(resource, on) => !live
                 .any(|it| on.is_none_or(|on| on == it) && is_reported_online(world, it, resource)),

@@ -21,7 +21,7 @@ pub fn is_heavy(world: &dyn Backend) -> bool {
     let pairs = members
         .iter()
         .flat_map(|one| members.iter().map(move |other| (*one, *other)));
-    let pairs = Vec::from_iter(pairs.filter(|it| it.0 != it.1));
+    let pairs = Vec::from_iter(pairs.filter(|(one, other)| one != other));
     // Each pair sends a request and a reply in an interval.
     let datagrams = 2.0 * pairs.len() as f64;
     let rate: f64 = pairs

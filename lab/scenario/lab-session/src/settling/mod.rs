@@ -236,7 +236,7 @@ fn awaits_isolated_host(world: &dyn Backend) -> bool {
         let mut isolated = member
             .standings
             .iter()
-            .filter(|it| *it.1 == NodeStanding::Isolated);
+            .filter(|(_, standing)| **standing == NodeStanding::Isolated);
         isolated.any(|(node, _)| {
             let mut groups = member.groups.iter();
             groups.any(|(id, row)| row.owner == *node && world.plan.model.has_machine(*id))

@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
 
-use base::{DiskId, Rng, Timestamp};
+use base::{Rng, Timestamp};
 use lab_backend::crash::{DiskState, Recording};
 
 /// The id of the random number stream from which crash states are drawn.
@@ -167,23 +167,23 @@ fn rarest_first<'p, K: Ord>(points: impl Iterator<Item = (K, &'p Point)>) -> Vec
 
 fn points(recording: &Recording, acknowledgements: &[Timestamp]) -> Vec<Point> {
     let (mut points, mut counted, mut flushed_at) = (Vec::new(), 0, Timestamp::ZERO);
-    let mut unflushed: Vec<(usize, DiskId)> = Vec::new();
+    let mut unflushed: Vec<usize> = Vec::new();
     for (place, event) in recording.events.iter().enumerate() {
         if !event.blocks.is_empty() {
-            unflushed.push((place, event.disk));
+            unflushed.push(place);
             continue;
         }
         let all = acknowledgements.partition_point(|it| *it < event.at);
         if (recording.time.start..=recording.time.end).contains(&event.at) {
             points.push(Point {
                 flush: place,
-                unflushed: unflushed.iter().map(|it| it.0).collect(),
+                unflushed: unflushed.clone(),
                 acknowledged: all - counted,
                 is_slow: event.at.since(flushed_at) >= SLOW,
             });
         }
         (counted, flushed_at) = (all, event.at);
-        unflushed.retain(|it| it.1 != event.disk);
+        unflushed.retain(|write| recording.events[*write].disk != event.disk);
     }
     points
 }
@@ -209,7 +209,8 @@ fn kept_part(recording: &Recording, place: usize, rng: &mut Rng) -> (u64, u64) {
     let Range { start, end } = event.blocks;
     let mut atomic = recording.atomic.iter();
     let cuts = (event.changed.end - event.changed.start).saturating_sub(1);
-    let can_tear = cuts > 0 && !atomic.any(|it| it.0 == event.disk && event.blocks.contains(&it.1));
+    let can_tear = cuts > 0
+        && !atomic.any(|(disk, block)| *disk == event.disk && event.blocks.contains(block));
     match rng.below(if can_tear { 4 } else { 2 }) {
         0 => (start, end),
         1 => (0, 0),
@@ -221,6 +222,7 @@ fn kept_part(recording: &Recording, place: usize, rng: &mut Rng) -> (u64, u64) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use base::DiskId;
     use lab_backend::crash::DiskEvent;
 
     /// Builds a recording with one event per nanosecond: a write of `blocks`, or a flush for 0.
@@ -306,7 +308,9 @@ mod tests {
         let parts = |events, place| -> BTreeSet<_> {
             let states = states.iter().filter(|it| it.events == events);
             let all = states.flat_map(|it| &it.unflushed);
-            all.filter(|it| it.0 == place).map(|it| it.1).collect()
+            all.filter(|(write, _)| *write == place)
+                .map(|(_, kept)| *kept)
+                .collect()
         };
         assert_eq!(parts(3, 0), [(0, 0), (100, 108)].into());
         assert!(parts(3, 1).is_empty());

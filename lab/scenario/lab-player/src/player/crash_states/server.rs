@@ -46,7 +46,7 @@ impl Server {
             owner,
             disks: roles::mounted_disks(plan, role)
                 .iter()
-                .map(|it| it.0)
+                .map(|(disk, _)| *disk)
                 .collect(),
             programs: roles::programs(plan, role),
             within,

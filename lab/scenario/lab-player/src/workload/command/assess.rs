@@ -60,7 +60,7 @@ impl CommandClient {
 
     /// Describes a failure that the reads so far have shown and that no later read can undo.
     pub(crate) fn certain_failure(&self) -> Option<String> {
-        let missing: Ranges = self.history.missing().map(|it| it.0).collect();
+        let missing: Ranges = self.history.missing().map(|(number, _)| number).collect();
         if !missing.is_empty() && self.forbids(Anomaly::StaleRead) {
             let has_one = self
                 .history
@@ -173,7 +173,10 @@ impl CommandClient {
     }
 
     fn lost(&self, suspects: Suspects<'_>) -> Vec<LostWrites> {
-        let missing = self.history.missing().filter(|it| self.is_lost(it.0));
+        let missing = self
+            .history
+            .missing()
+            .filter(|(number, _)| self.is_lost(*number));
         let lost = missing.map(|(number, value)| {
             let write = self.history.write(number);
             let acknowledged = write.and_then(Write::acknowledged);
@@ -248,7 +251,7 @@ impl CommandClient {
         let last = last_fault.or(disruptions.last())?;
         let mut own = self
             .acknowledged()
-            .filter(|it| !self.history.is_inherited(it.0.number));
+            .filter(|(write, _)| !self.history.is_inherited(write.number));
         own.all(|(_, at)| at > last.at).then(|| {
             format!(
                 "no write was acknowledged before {}, so none could be lost; let the workload \

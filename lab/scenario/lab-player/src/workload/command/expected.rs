@@ -32,7 +32,7 @@ impl CommandClient {
         let once = once.filter(|it| !self.history.repeated.contains_key(&it.number));
         let of_set = Expected {
             workload: workload.to_owned(),
-            required: known.map(|it| *it.0).collect(),
+            required: known.map(|(number, _)| *number).collect(),
             possible: tried.chain(values.keys().copied()).collect(),
             unique: once.map(|it| it.number).collect(),
         };

@@ -10,9 +10,9 @@ use base::Timestamp;
 use lab_backend::shell::{Finished, Shell};
 use lab_report::report::crash::Expected;
 
-use super::CommandClient;
 use super::numbers::Numbers;
 use super::set::SetHistory;
+use super::{CommandClient, Writing};
 
 impl SetHistory {
     /// Marks the values as missed that had replaced what a read has printed.
@@ -81,14 +81,14 @@ impl CommandClient {
     /// Kills a write that a fault has met. It might outlast the outage, and replace the value
     /// before that is read.
     pub(super) fn abandon_write(&mut self, now: Timestamp, shell: &mut dyn Shell) {
-        let is_met = |it: &mut (_, i64)| {
+        let is_met = |write: &mut Writing| {
             self.commands.is_register
                 && self
                     .history
-                    .write(it.1)
+                    .write(write.number)
                     .is_some_and(|it| it.started <= self.history.last_disturbance())
         };
-        if let Some((command, number)) = self.writing.pop_if(is_met) {
+        if let Some(Writing { command, number }) = self.writing.pop_if(is_met) {
             shell.cancel(command);
             self.history
                 .end_write(number, now, Err("was ended at a fault".to_owned()));

@@ -8,7 +8,7 @@ use lab_backend::lookup::data_disks;
 use lab_file::model::GuestState;
 
 use super::super::replicated;
-use super::super::route::{Route, resource_at, server_at};
+use super::super::route::{Route, resource_at};
 use super::{Path, serves};
 
 /// The reason why a request gets no answer in time.
@@ -84,7 +84,7 @@ impl Path {
     /// Returns why the request that has just been sent got no answer.
     pub(in crate::workload) fn obstacle(&self, backend: &dyn Backend) -> Obstacle {
         let balancers = backend.outside.products().balancers();
-        let own = || backend.plan.model.of_group(self.role).map(|it| it.0);
+        let own = || backend.plan.model.of_group(self.role).map(|(id, _)| id);
         if own().any(|it| balancers.lacks_probe_port(it)) {
             return Obstacle::NoProbePort;
         }
@@ -106,10 +106,7 @@ impl Path {
             }
             _ => return Obstacle::Unreachable,
         };
-        let works = |it: &String| {
-            server_at(backend, self.station, it)
-                .is_some_and(|it| serves(&self.services, backend, it.0))
-        };
+        let works = |address: &String| self.is_served_at(address, backend);
         if resolver.cached().iter().any(works) {
             return Obstacle::OfflineAddress;
         }

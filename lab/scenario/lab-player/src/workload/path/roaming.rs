@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use base::restype::Runner;
+use base::restype::{ResourceKind, Runner};
 use base::{GroupId, Timestamp};
 use lab_backend::backend::Backend;
 use lab_backend::serving;
@@ -23,11 +23,12 @@ impl Path {
         plan: &Plan,
     ) -> Option<Self> {
         let own = || plan.model.of_group(role);
-        let addresses = own().filter(|it| address_of(&it.1.parameters).is_some());
-        let addresses = Vec::from_iter(addresses.map(|it| it.0));
-        let is_sql =
-            |kind: base::restype::ResourceKind| matches!(kind.runner(), Runner::SqlServer { .. });
-        let database = own().find(|it| is_sql(it.1.kind())).map(|it| it.0);
+        let addresses = own().filter_map(|(id, it)| address_of(&it.parameters).map(|_| id));
+        let addresses = Vec::from_iter(addresses);
+        let first = |is_it: fn(ResourceKind) -> bool| {
+            own().find_map(|(id, it)| is_it(it.kind()).then_some(id))
+        };
+        let database = first(|kind| matches!(kind.runner(), Runner::SqlServer { .. }));
         let name = own().find_map(|(id, it)| match &it.parameters {
             ResourceParameters::NetworkName { name, .. } if plan.directory.is_some() => {
                 let resolver = Resolver::new(name);
@@ -35,8 +36,11 @@ impl Path {
             }
             _ => None,
         });
-        let guest = own().find(|it| it.1.kind().is_machine()).map(|it| it.0);
-        let entrance = name.as_ref().map(|it| it.0).or(addresses.first().copied());
+        let guest = first(ResourceKind::is_machine);
+        let entrance = name
+            .as_ref()
+            .map(|(id, _)| *id)
+            .or(addresses.first().copied());
         let services = match database.or(guest) {
             Some(service) => vec![service],
             None => services_behind(entrance?, plan),
@@ -48,7 +52,7 @@ impl Path {
             _ => Route::Addresses(addresses),
         };
         let kind = database.map_or(WorkloadKind::Connect, |_| WorkloadKind::SqlWrites);
-        Some(Self::of(kind, role, (route, services), every))
+        Some(Self::of(kind, role, route, services, every))
     }
 
     /// Takes over the changes of the role that a new path shows. The client keeps its DNS cache,

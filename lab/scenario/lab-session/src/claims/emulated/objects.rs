@@ -112,7 +112,10 @@ impl Inspector<'_> {
                 .copied()
                 .unwrap_or(NetworkState::Up));
         }
-        let members = member.view.map_or(NodeSet::EMPTY, |it| it.1).iter();
+        let members = member
+            .view
+            .map_or(NodeSet::EMPTY, |(_, members)| members)
+            .iter();
         let attached = members.filter(|it| networks.attached(network).contains((*it).into()));
         let attached: Vec<Station> = attached.map(Station::from).collect();
         let linked = || {

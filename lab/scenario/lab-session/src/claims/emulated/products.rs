@@ -29,17 +29,18 @@ impl Inspector<'_> {
             let model = replica.and(model);
             let model =
                 model.ok_or_else(|| format!("{group}/{resource} has no replica on {name}"))?;
-            let found = (model.role(node), model.state(node));
-            if role.is_none_or(|it| it == found.0) && is.is_none_or(|it| it == found.1) {
+            let found_role = model.role(node);
+            let state = model.state(node);
+            if role.is_none_or(|it| it == found_role) && is.is_none_or(|it| it == state) {
                 return match role {
                     Some(ReplicaRole::Primary) => serving::resource(world, node, id)
                         .map_err(|why| format!("the replica on {name} serves no client: {why}")),
                     _ => Ok(()),
                 };
             }
-            Err(match found {
-                (ReplicaRole::Unknown, _) => format!("SQL Server does not run on {name}"),
-                (role, state) => format!("the replica on {name} is {role}, {state}"),
+            Err(match found_role {
+                ReplicaRole::Unknown => format!("SQL Server does not run on {name}"),
+                role => format!("the replica on {name} is {role}, {state}"),
             })
         })
     }

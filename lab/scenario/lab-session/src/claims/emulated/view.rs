@@ -56,7 +56,7 @@ impl ClusterView for Emulated<'_> {
         // A peer without quorum does not make a node down.
         let is_counted = authority(self.0.world())
             .and_then(|it| it.view)
-            .is_some_and(|it| it.1.contains(node));
+            .is_some_and(|(_, members)| members.contains(node));
         let disputed = observer
             .disputed(node)
             .filter(|it| *it != NodeState::Down || !is_counted);
@@ -199,7 +199,7 @@ fn owner_during_handover(world: &dyn Backend, group: GroupId, owners: NodeSet) -
         .plan
         .model
         .of_group(group)
-        .any(|it| one.running.get(&it.0) == Some(&ResourceState::OnlinePending));
+        .any(|(id, _)| one.running.get(&id) == Some(&ResourceState::OnlinePending));
     (one.view.is_some() && one.view == other.view).then_some(if is_starting {
         one.node
     } else {

@@ -11,7 +11,7 @@ use lab_backend::words::fault_text;
 use lab_environment::script::{Behaviour, Scope};
 use lab_environment::{Fault, FaultId};
 
-use super::{Finding, Named};
+use super::{Finding, Target};
 
 /// The margin after a poll interval has ended, within which the health check has surely been
 /// answered.
@@ -33,13 +33,15 @@ pub(super) struct Probe {
     is_called: bool,
 }
 
-/// Returns the resource's name and the check, for a fault that is limited to an entry point or to
+/// Returns the target of a fault that is limited to an entry point or to
 /// `nodes`.
 pub(super) fn of(
-    (resource, behaviour, scope): (ResourceId, Behaviour, Scope),
+    resource: ResourceId,
+    behaviour: Behaviour,
+    scope: Scope,
     nodes: Vec<Option<NodeId>>,
     world: &dyn Backend,
-) -> Named {
+) -> Target {
     let mut probe = Probe {
         resource,
         behaviour,
@@ -76,7 +78,7 @@ pub(super) fn of(
     let is_shared = settings.is_some_and(|it| it.parameters.shared_disk().is_some());
     probe.is_called |= is_shared && behaviour == Behaviour::Stuck;
     let name = world.plan.names.of_resource(resource);
-    (name, super::Probe::Calls(probe))
+    Target::new(name, super::Probe::Calls(probe))
 }
 
 impl Probe {

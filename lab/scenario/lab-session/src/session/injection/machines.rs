@@ -4,7 +4,7 @@ use lab_backend::backend::{Backend, MachineSeen};
 use lab_environment::MachineFault;
 use lab_environment::net::Station;
 
-use super::{Finding, Named};
+use super::{Finding, Target};
 
 #[derive(Clone, Debug)]
 pub(super) struct Probe {
@@ -14,7 +14,7 @@ pub(super) struct Probe {
     before: MachineSeen,
 }
 
-pub(super) fn of(station: Station, fault: Option<MachineFault>, world: &dyn Backend) -> Named {
+pub(super) fn of(station: Station, fault: Option<MachineFault>, world: &dyn Backend) -> Target {
     let before = world.inspect(station);
     let known = fault.and_then(|it| known(it, &before));
     let probe = Probe {
@@ -24,7 +24,7 @@ pub(super) fn of(station: Station, fault: Option<MachineFault>, world: &dyn Back
     };
     let name = world.plan.names.of_machine(station.0.into());
     let probe = known.map_or(super::Probe::Machine(probe), super::Probe::Known);
-    (name, probe)
+    Target::new(name, probe)
 }
 
 /// Returns the result if the state before the fault already determines it.

@@ -8,7 +8,7 @@ use lab_environment::net::{Networks, Rule, Station, Stations};
 use lab_file::model::{FaultKind, Selector, Sides};
 use middle::settings::NetworkRole;
 
-use super::{Finding, Named};
+use super::{Finding, Target};
 
 /// The most machines that the description of a result lists by name.
 const NAMES_MAX: usize = 8;
@@ -38,47 +38,55 @@ struct Draft {
 
 /// The identity of a target: a network alone, a machine and a network for an adapter, or a machine
 /// alone for one end of links.
-type Key = (Option<Station>, Option<NetworkId>);
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Key {
+    station: Option<Station>,
+    network: Option<NetworkId>,
+}
 
-/// Returns the name and the check of each target of these network rules. A target that the fault
+/// Returns the targets of these network rules. A target that the fault
 /// cannot affect is omitted if only a pattern has picked it and other targets remain.
 pub(super) fn of(
     rules: &[Rule],
     is_made: bool,
     kind: &FaultKind,
     world: &dyn Backend,
-) -> Vec<Named> {
+) -> Vec<Target> {
     let mut drafts: BTreeMap<Key, Draft> = BTreeMap::new();
     for rule in rules {
         for (key, peers) in targets(*rule) {
             let draft = drafts.entry(key).or_default();
             draft.rules.push(*rule);
             draft.peers = draft.peers.union(peers);
-            draft.is_affected |= affects(*rule, key, peers, world);
+            draft.is_affected |= affects(*rule, key.station, peers, world);
         }
     }
     if drafts.values().any(|it| it.is_affected) {
         drafts.retain(|key, it| it.is_affected || is_named(*key, kind, world));
     }
-    let named = |(key, draft)| (name(key, world), probe(draft, is_made, world));
+    let named = |(key, draft)| Target::new(name(key, world), probe(draft, is_made, world));
     drafts.into_iter().map(named).collect()
 }
 
 /// Returns the targets of a rule, each with the other ends of its links.
 fn targets(rule: Rule) -> Vec<(Key, Stations)> {
     let all = Stations::ALL;
+    let one = |station, network| vec![(Key { station, network }, all)];
     match rule {
-        Rule::NetworkDown(network) => vec![((None, Some(network)), all)],
-        Rule::NicDown(station, network) => vec![((Some(station), Some(network)), all)],
-        Rule::Off(station) | Rule::Paused(station) => vec![((Some(station), None), all)],
+        Rule::NetworkDown(network) => one(None, Some(network)),
+        Rule::NicDown(station, network) => one(Some(station), Some(network)),
+        Rule::Off(station) | Rule::Paused(station) => one(Some(station), None),
         Rule::Cut { from, to, network }
         | Rule::Impair {
             from, to, network, ..
         } => {
-            let each =
-                |ends: Stations, on, peers| ends.iter().map(move |it| ((Some(it), on), peers));
+            let each = |ends: Stations, network, peers| {
+                ends.iter()
+                    .map(Some)
+                    .map(move |station| (Key { station, network }, peers))
+            };
             match (from == all, to == all) {
-                (true, true) => vec![((None, Some(network)), all)],
+                (true, true) => one(None, Some(network)),
                 (true, false) => each(to, Some(network), all).collect(),
                 (false, true) => each(from, Some(network), all).collect(),
                 (false, false) => each(from, None, to).chain(each(to, None, from)).collect(),
@@ -87,7 +95,7 @@ fn targets(rule: Rule) -> Vec<(Key, Stations)> {
     }
 }
 
-fn affects(rule: Rule, (station, _): Key, peers: Stations, world: &dyn Backend) -> bool {
+fn affects(rule: Rule, station: Option<Station>, peers: Stations, world: &dyn Backend) -> bool {
     let (Rule::Cut { network, .. } | Rule::Impair { network, .. }) = rule else {
         return true;
     };
@@ -111,16 +119,16 @@ fn senders(network: NetworkId, world: &dyn Backend) -> Stations {
     let plan = &world.plan;
     if world.info.has_virtual_nics {
         let witnesses = plan.witness_shares.iter().map(|it| Station::at(it.station));
-        let is_witness_only = |it: &Station| {
-            let machine = plan.machines().nth(it.0.into());
+        let is_witness_only = |&Station(number): &Station| {
+            let machine = plan.machines().nth(number.into());
             machine.is_none_or(|it| it.kind.is_none())
         };
         return Stations(!witnesses.filter(is_witness_only).collect::<Stations>().0);
     }
     let machines = plan.machines().enumerate();
     let clients: Stations = machines
-        .filter(|it| plan.clients.contains(&it.1.name))
-        .map(|it| Station::at(it.0))
+        .filter(|(_, machine)| plan.clients.contains(&machine.name))
+        .map(|(number, _)| Station::at(number))
         .collect();
     if clients.0 & world.networks.attached(network).0 != 0 {
         return clients.union(plan.servers().into());
@@ -133,12 +141,13 @@ fn senders(network: NetworkId, world: &dyn Backend) -> Stations {
 }
 
 /// Returns whether the fault gives the target's machine and network by name, not by a pattern.
-fn is_named((station, network): Key, kind: &FaultKind, world: &dyn Backend) -> bool {
+fn is_named(Key { station, network }: Key, kind: &FaultKind, world: &dyn Backend) -> bool {
     let (machines, networks): (Vec<&Selector>, _) = match kind {
         FaultKind::ImpairNetwork { networks, .. } => (Vec::new(), Some(networks)),
         FaultKind::ImpairNic { nics, .. } => (vec![&nics.node], Some(&nics.network)),
         FaultKind::Link { ways, .. } | FaultKind::ImpairLink { ways, .. } => {
-            (vec![&ways.between.0, &ways.between.1], None)
+            let (one, other) = &ways.between;
+            (vec![one, other], None)
         }
         FaultKind::Partition(partition) => match &partition.sides {
             Sides::Between(sides) => (sides.iter().collect(), None),
@@ -147,15 +156,15 @@ fn is_named((station, network): Key, kind: &FaultKind, world: &dyn Backend) -> b
         _ => return true,
     };
     let names = &world.plan.names;
-    let machine = station.map(|it| names.of_machine(it.0.into()));
+    let machine = station.map(|Station(number)| names.of_machine(number.into()));
     let network = network.map(|it| names.of_network(it));
     machine.is_none_or(|name| machines.iter().any(|it| it.names(&name)))
         && network.is_none_or(|name| networks.is_some_and(|it| it.names(&name)))
 }
 
-fn name((station, network): Key, world: &dyn Backend) -> String {
+fn name(Key { station, network }: Key, world: &dyn Backend) -> String {
     let names = &world.plan.names;
-    let machine = station.map(|it| names.of_machine(it.0.into()));
+    let machine = station.map(|Station(number)| names.of_machine(number.into()));
     let parts = [machine, network.map(|it| names.of_network(it))];
     parts.into_iter().flatten().collect::<Vec<_>>().join("/")
 }

@@ -12,7 +12,7 @@ use lab_environment::script::{Behaviour, Scope};
 use top::rcm::ResourceParameters;
 
 use super::storage::reaches_witness;
-use super::{Finding, Named};
+use super::{Finding, Target};
 
 #[derive(Clone, Debug)]
 pub(super) struct Probe {
@@ -22,14 +22,14 @@ pub(super) struct Probe {
     ran_on: NodeSet,
 }
 
-pub(super) fn of(resource: ResourceId, fault: Fault, world: &dyn Backend) -> Named {
+pub(super) fn of(resource: ResourceId, fault: Fault, world: &dyn Backend) -> Target {
     let probe = Probe {
         resource,
         fault,
         ran_on: Observer::of(world).resource(resource).running_on,
     };
     let name = world.plan.names.of_resource(resource);
-    (name, super::Probe::Resource(probe))
+    Target::new(name, super::Probe::Resource(probe))
 }
 
 impl Probe {
@@ -82,7 +82,7 @@ impl Probe {
 /// Returns the name of the service that a fault of Active Directory, DNS or NetBIOS affects, with
 /// the check of that fault. These services are models in this process, so a fault has hit if the
 /// thing that it affects exists.
-pub(super) fn of_directory(fault: DirectoryFault, world: &dyn Backend) -> Named {
+pub(super) fn of_directory(fault: DirectoryFault, world: &dyn Backend) -> Target {
     let (plan, directory) = (&world.plan, world.outside.names());
     let has_domain = plan.directory.as_ref().is_some_and(|it| it.has_accounts);
     let (name, exists, lack) = match fault {
@@ -112,10 +112,10 @@ pub(super) fn of_directory(fault: DirectoryFault, world: &dyn Backend) -> Named 
         | DirectoryFault::Quota(_) => ("ad", has_domain, "the lab has no domain"),
     };
     let observed = Fault::Directory(fault);
-    (name.to_owned(), modelled(exists, &observed, lack, world))
+    Target::new(name.to_owned(), modelled(exists, &observed, lack, world))
 }
 
-pub(super) fn of_product(fault: ProductFault, world: &dyn Backend) -> Named {
+pub(super) fn of_product(fault: ProductFault, world: &dyn Backend) -> Target {
     let (names, products) = (&world.plan.names, &world.plan.products);
     let (name, exists, lack) = match fault {
         ProductFault::Sql(resource, node, _) => (
@@ -140,7 +140,7 @@ pub(super) fn of_product(fault: ProductFault, world: &dyn Backend) -> Named {
             )
         }
     };
-    (name, modelled(exists, &Fault::Product(fault), lack, world))
+    Target::new(name, modelled(exists, &Fault::Product(fault), lack, world))
 }
 
 fn modelled(exists: bool, fault: &Fault, lack: &str, world: &dyn Backend) -> super::Probe {

@@ -6,7 +6,7 @@ use lab_environment::storage::Rule;
 use lab_environment::volumes::corruption_of;
 use middle::settings::Witness;
 
-use super::{Finding, Named};
+use super::{Finding, Target};
 
 #[derive(Clone, Debug)]
 pub(super) enum Probe {
@@ -21,7 +21,7 @@ pub(super) enum Probe {
     DirtyBit(DiskId),
 }
 
-pub(super) fn of_rule(rule: Rule, world: &dyn Backend) -> Vec<Named> {
+pub(super) fn of_rule(rule: Rule, world: &dyn Backend) -> Vec<Target> {
     let names = &world.plan.names;
     match rule {
         Rule::PathDown {
@@ -31,7 +31,7 @@ pub(super) fn of_rule(rule: Rule, world: &dyn Backend) -> Vec<Named> {
         } => {
             let path = |node| {
                 let name = format!("{} to {}", names.of_node(node), names.of_array(array));
-                (
+                Target::new(
                     name,
                     super::Probe::Storage(Probe::Path(node, array, portal)),
                 )
@@ -46,22 +46,22 @@ pub(super) fn of_rule(rule: Rule, world: &dyn Backend) -> Vec<Named> {
         | Rule::Tearing(disk)
         | Rule::Full(disk) => {
             let probe = super::Probe::Storage(Probe::Unit(disk, rule));
-            vec![(names.of_disk(disk), probe)]
+            vec![Target::new(names.of_disk(disk), probe)]
         }
     }
 }
 
-pub(super) fn of_witness(from: NodeSet, world: &dyn Backend) -> Vec<Named> {
+pub(super) fn of_witness(from: NodeSet, world: &dyn Backend) -> Vec<Target> {
     let path = |node| {
         let name = format!("{} to the witness", world.plan.names.of_node(node));
-        (name, super::Probe::Storage(Probe::Witness(node)))
+        Target::new(name, super::Probe::Storage(Probe::Witness(node)))
     };
     from.iter().map(path).collect()
 }
 
-/// Returns the disk's name and the check, for a fault in which the node `by` preempts the disk's
+/// Returns the target of a fault in which the node `by` preempts the disk's
 /// reservation. If `by` is `None`, the fault clears the reservation.
-pub(super) fn of_reservation(disk: DiskId, by: Option<NodeId>, world: &dyn Backend) -> Named {
+pub(super) fn of_reservation(disk: DiskId, by: Option<NodeId>, world: &dyn Backend) -> Target {
     let probe = match world.holder(disk) {
         None => super::Probe::Known(Finding::missed("no node holds its reservation")),
         // The SCSI target tells initiators apart, not nodes, so another initiator on the holder's
@@ -71,12 +71,12 @@ pub(super) fn of_reservation(disk: DiskId, by: Option<NodeId>, world: &dyn Backe
         )),
         Some(holder) => super::Probe::Storage(Probe::Reservation(disk, holder)),
     };
-    (world.plan.names.of_disk(disk), probe)
+    Target::new(world.plan.names.of_disk(disk), probe)
 }
 
-pub(super) fn of_dirty_bit(disk: DiskId, world: &dyn Backend) -> Named {
+pub(super) fn of_dirty_bit(disk: DiskId, world: &dyn Backend) -> Target {
     let probe = super::Probe::Storage(Probe::DirtyBit(disk));
-    (world.plan.names.of_disk(disk), probe)
+    Target::new(world.plan.names.of_disk(disk), probe)
 }
 
 /// Returns whether a node reaches the witness; `None` if the cluster has none.
