@@ -27,8 +27,8 @@ pub(super) struct Check {
 }
 
 impl Check {
-    /// Begins to check an expectation, and goes on from what was found before the scenario reached it.
-    /// Returns `None` if that decides it.
+    /// Begins to check an expectation, going on from what was found before the scenario reached
+    /// it. Returns `None` if that decides it.
     pub(super) fn begin(
         expectation: &Expectation,
         row: usize,

@@ -141,7 +141,7 @@ pub(super) struct ClientLimits {
 }
 
 impl ClientLimits {
-    /// Begins to check an expectation if it is such a limit, and returns whether it is.
+    /// Begins to check an expectation if it is a limit, and returns whether it is.
     pub(super) fn begin(
         &mut self,
         testbed: &Testbed<'_>,
@@ -192,7 +192,7 @@ impl ClientLimits {
         true
     }
 
-    /// Checks the limits that are due; returns whether one of those in the rows `range` is still waited for.
+    /// Checks the limits that are due; returns whether one in the rows `range` is still awaited.
     pub(super) fn awaits(
         &mut self,
         testbed: &mut Testbed<'_>,

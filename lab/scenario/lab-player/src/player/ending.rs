@@ -1,11 +1,12 @@
-//! The methods of [`Player`] that end a run: they wait for the effects of the last steps, and decide
-//! the open expectations.
+//! The methods of [`Player`] that end a run: they wait for the effects of the last steps, and
+//! decide the open expectations.
 
 use std::time::Duration;
 
 use lab_session::settling::Rest;
 
 use super::Player;
+use super::check::Check;
 use super::early::EarlyWatches;
 use crate::workload::Record;
 
@@ -21,7 +22,7 @@ impl Player<'_> {
         self.await_clients();
         self.roll_back();
         let ended = self.now();
-        let mut checks = std::mem::take(&mut self.always);
+
         self.testbed.each_client(Record::finish);
         self.testbed
             .clients
@@ -32,15 +33,10 @@ impl Player<'_> {
             // The `always` expectations are checked until the run is really over.
             let is_over = !self.faults.awaits_evidence(self.now().since(ended))
                 && self.testbed.clients.iter().all(Record::is_done);
-            checks.retain_mut(|check| {
-                if is_over {
-                    !check.close(&mut self.testbed, &mut self.rows)
-                } else {
-                    !check.poll(&mut self.testbed, &mut self.rows)
-                }
-            });
-            if (is_over && checks.is_empty()) || !self.goes_on() {
-                checks.retain_mut(|check| !check.close(&mut self.testbed, &mut self.rows));
+            let decide = if is_over { Check::close } else { Check::poll };
+            self.decide_always(decide);
+            if (is_over && self.always.is_empty()) || !self.goes_on() {
+                self.decide_always(Check::close);
                 self.testbed.each_client(Record::read_back);
                 return self
                     .faults
@@ -120,15 +116,17 @@ impl Player<'_> {
         if self.testbed.target.workstation().is_none() {
             return;
         }
-        let mut checks = std::mem::take(&mut self.always);
+
         loop {
-            checks.retain_mut(|check| !check.close(&mut self.testbed, &mut self.rows));
-            if checks.is_empty() || !self.goes_on() {
+            self.decide_always(Check::close);
+            if self.always.is_empty() || !self.goes_on() {
                 break;
             }
             self.testbed.run_to_change(self.now() + CLOSING_POLL);
             self.testbed.run_clients();
         }
+        // What a run that was stopped has left open stays inconclusive.
+        self.always.clear();
         let has_passed = !self.rows.steps.iter().any(|row| row.verdict.is_problem());
         self.testbed.roll_back(has_passed);
     }

@@ -6,7 +6,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use base::Timestamp;
-use lab_file::model::{Lab, Start, Step, StepKind};
+use lab_file::model::{Lab, Step};
 use lab_report::report::clients::ClientTimeline;
 use lab_report::report::{self, MeasuredLimit, RunReport, Verdict};
 use lab_session::Session;
@@ -18,7 +18,7 @@ use super::ending::CLOSING_POLL;
 use super::faults::Faults;
 use super::rows::DisruptiveRow;
 use super::testbed::timelines;
-use super::{Downtime, Player, Watcher};
+use super::{Downtime, Player, Watcher, with_scenario};
 use crate::ticket::OpenTicket;
 use crate::workload::{AddedClients, Record};
 
@@ -81,11 +81,7 @@ impl History {
                 ..Self::default()
             });
         }
-        let lab = Lab {
-            scenario: vec![Step::manual(StepKind::Run(Duration::ZERO), "")],
-            start: Start::Settled,
-            ..session.lab().clone()
-        };
+        let lab = with_scenario(session.lab(), &[]);
         let mut history = Self::begin(session, &lab, seed, None, watch);
         history.rows.clear();
         Ok(history)

@@ -1,14 +1,14 @@
-//! The questions of a lesson: each is asked before its step runs, and graded by the step's outcome.
+//! The student of a lesson, and what a question shows: the steps ahead, and the cluster as it is.
 
 use base::NodeId;
 use lab_backend::observation::NodeSeen;
 use lab_environment::RunState;
 use lab_file::Position;
 use lab_file::model::{Ending, Step, StepKind};
-use lab_report::report::Answered;
+use lab_report::report::{Answered, StepType};
 use lab_session::session::Session;
 
-use super::rows::action_text;
+use super::rows::{action_text, own_text};
 
 /// The student who answers the questions while a lab is played.
 pub trait Pupil {
@@ -67,10 +67,7 @@ pub struct Asking<'q> {
 #[must_use]
 pub fn ahead(steps: &[Step]) -> Vec<String> {
     let of_step = |step: &Step| match &step.kind {
-        StepKind::Fault(_) => {
-            let text = step.text.strip_prefix("fault:").unwrap_or(&step.text);
-            vec![format!("fault: {}", text.trim_start())]
-        }
+        StepKind::Fault(_) => vec![format!("fault: {}", own_text(step, StepType::Fault))],
         // Omit the expected failure, which could give away the answer.
         StepKind::Do(action, Ending::Fails(_)) => {
             vec![format!(

@@ -4,8 +4,8 @@
 //! or was accepted. Expectations wait as their timing keys specify; those with `always` are checked
 //! at every change until the end. Each step writes its verdict into a row of the report.
 //!
-//! [`Player`] only coordinates: it lets time pass here, takes the steps in `steps`, and ends the run
-//! in `ending`; `history` drives it for a user. The other modules do not know it:
+//! [`Player`] only coordinates: it lets time pass here, takes the steps in `steps`, and ends the
+//! run in `ending`; `history` drives it for a user. The other modules do not know it:
 //!
 //! | module | state |
 //! | --- | --- |
@@ -179,20 +179,7 @@ pub(crate) fn play_for_ticket(
     seed: u64,
     has_clients: bool,
 ) -> Played {
-    // A lab without steps would be watched for minutes.
-    let scenario = [
-        steps,
-        &[model::Step::manual(
-            model::StepKind::Run(Duration::ZERO),
-            "",
-        )],
-    ]
-    .concat();
-    let lab = Lab {
-        scenario,
-        start: Start::Settled,
-        ..session.lab().clone()
-    };
+    let lab = with_scenario(session.lab(), steps);
     let mut target = Emulated(session);
     let mut player = Player::new(&mut target);
     player.testbed.seed = seed;
@@ -201,6 +188,17 @@ pub(crate) fn play_for_ticket(
         player.testbed.create_clients(&lab);
     }
     player.play(&lab)
+}
+
+/// Returns a lab that plays `steps` on the settled cluster.
+fn with_scenario(lab: &Lab, steps: &[model::Step]) -> Lab {
+    // A lab without steps would be watched for minutes.
+    let end = model::Step::manual(model::StepKind::Run(Duration::ZERO), "");
+    Lab {
+        scenario: [steps, &[end]].concat(),
+        start: Start::Settled,
+        ..lab.clone()
+    }
 }
 
 /// A callback that gets the backend after each change, and returns whether to continue.
@@ -360,12 +358,8 @@ impl<'p> Player<'p> {
     }
 
     fn goes_on(&mut self) -> bool {
-        !self.testbed.target.has_stopped()
-            && self
-                .testbed
-                .target
-                .world()
-                .is_none_or(|it| (self.watch)(it))
+        let target = &self.testbed.target;
+        !target.has_stopped() && target.world().is_none_or(|it| (self.watch)(it))
     }
 
     fn now(&self) -> Timestamp {
@@ -377,12 +371,17 @@ impl<'p> Player<'p> {
             .collect_evidence(&mut self.testbed, &mut self.rows);
     }
 
+    /// Drops the `always` expectations that `decide` has decided.
+    fn decide_always(&mut self, decide: fn(&mut Check, &mut Testbed<'_>, &mut Rows<'_>) -> bool) {
+        self.always
+            .retain_mut(|check| !decide(check, &mut self.testbed, &mut self.rows));
+    }
+
     /// Polls all background checks: clients, `always` expectations, operations, downtime.
     fn watch_all(&mut self) {
         self.testbed.run_clients();
         self.early.poll(&mut self.testbed);
-        self.always
-            .retain_mut(|check| !check.poll(&mut self.testbed, &mut self.rows));
+        self.decide_always(Check::poll);
         self.unawaited
             .poll(self.testbed.target, &mut self.rows.steps);
         if let Some(downtime) = &mut self.downtime

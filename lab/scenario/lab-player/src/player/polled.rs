@@ -24,8 +24,8 @@ pub(super) fn awaits_target(target: &mut dyn ClusterUnderTest, step: &Step) -> b
     }
 }
 
-/// Hands a fault or action to a target without a session. Returns `None` for other steps
-/// and targets.
+/// Hands a fault or action to a target without a session. Returns `None` for other steps and
+/// targets.
 pub(super) fn hand_over<'s>(
     testbed: &mut Testbed<'_>,
     rows: &mut Rows<'_>,
@@ -59,9 +59,8 @@ pub(super) fn hand_over<'s>(
 
 /// Returns whether a step that was handed over has ended.
 pub(super) fn poll_handed_over(testbed: &mut Testbed<'_>, rows: &mut Rows<'_>, row: usize) -> bool {
-    testbed
-        .target
-        .result(row)
+    let result = testbed.target.result(row);
+    result
         .map(|it| end_handed_over(testbed, rows, row, it))
         .is_some()
 }

@@ -1,7 +1,8 @@
 //! Begins and decides the rows of the report, one for each step that does or checks something.
 //!
 //! Rows are only appended, so an index stays valid for the whole run. A row is inconclusive until
-//! it is decided. It may be decided again: a fault passes at first, and evidence can take that back.
+//! it is decided. It may be decided again: a fault passes at first, and later evidence can take
+//! that back.
 
 use base::Timestamp;
 use lab_file::model::{self, Action, DrillStep, Ending, Fault, Lab, SimpleStep, StepKind, Timing};
@@ -193,40 +194,29 @@ impl<'p> Rows<'p> {
     }
 
     /// Reports a step that is for other backends, and all steps inside it, as skipped.
-    pub(super) fn skip(&mut self, testbed: &mut Testbed<'_>, step: &model::Step) {
-        let own = |step_type: StepType| {
-            let text = step.text.strip_prefix(&format!("{}:", step_type.label()));
-            vec![(
-                step.position,
-                step_type,
-                text.unwrap_or(&step.text).trim_start(),
-            )]
+    pub(super) fn skip(&mut self, testbed: &Testbed<'_>, step: &model::Step) {
+        let mut add = |position, step_type, text| {
+            self.steps.push(Step {
+                verdict: Verdict::NotApplicable,
+                for_other_backends: true,
+                detail: Some("the step is for other backends".to_owned()),
+                ..self.row(testbed, position, step.name.as_ref(), step_type, text)
+            })
         };
-        let rows = match &step.kind {
+        let step_type = match &step.kind {
             StepKind::Expect(all) => {
-                let all = all.iter();
-                all.map(|it| (it.position, StepType::Expect, it.text.as_str()))
-                    .collect()
-            }
-            StepKind::Fault(_) | StepKind::Random(_) => own(StepType::Fault),
-            StepKind::Do(..) => own(StepType::Do),
-            StepKind::Run(_) => own(StepType::Run),
-            StepKind::Drill(DrillStep::Begin(..) | DrillStep::End) => return,
-            StepKind::Drill(part) => own(drill_step_type(part)),
-            _ => {
-                return step
-                    .kind
-                    .inner()
+                return all
                     .iter()
-                    .for_each(|it| self.skip(testbed, it));
+                    .for_each(|it| add(it.position, StepType::Expect, &it.text));
             }
+            StepKind::Fault(_) | StepKind::Random(_) => StepType::Fault,
+            StepKind::Do(..) => StepType::Do,
+            StepKind::Run(_) => StepType::Run,
+            StepKind::Drill(DrillStep::Begin(..) | DrillStep::End) => return,
+            StepKind::Drill(part) => drill_step_type(part),
+            other => return other.inner().iter().for_each(|it| self.skip(testbed, it)),
         };
-        for (position, step_type, text) in rows {
-            let mut row = self.row(testbed, position, step.name.as_ref(), step_type, text);
-            (row.verdict, row.for_other_backends) = (Verdict::NotApplicable, true);
-            row.detail = Some("the step is for other backends".to_owned());
-            self.steps.push(row);
-        }
+        add(step.position, step_type, own_text(step, step_type));
     }
 
     /// Begins the row of a step's fault.
@@ -236,13 +226,12 @@ impl<'p> Rows<'p> {
         step: &model::Step,
         fault: &Fault,
     ) -> usize {
-        let text = step.text.strip_prefix("fault:").unwrap_or(&step.text);
         self.begin(
             testbed,
             fault.position,
             step.name.as_ref(),
             StepType::Fault,
-            text.trim_start(),
+            own_text(step, StepType::Fault),
         )
     }
 
@@ -343,4 +332,13 @@ pub(super) fn action_text(step: &model::Step, action: &Action, ending: Ending) -
         "group"
     };
     lab_file::write::action_words(action, ending, key)
+}
+
+/// Returns the text of a step without its keyword.
+pub(super) fn own_text(step: &model::Step, step_type: StepType) -> &str {
+    let text = step
+        .text
+        .strip_prefix(step_type.label())
+        .and_then(|it| it.strip_prefix(':'));
+    text.unwrap_or(&step.text).trim_start()
 }

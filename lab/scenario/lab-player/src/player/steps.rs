@@ -133,7 +133,7 @@ impl Player<'_> {
         tasks.is_empty()
     }
 
-    /// Begins a step unless it has to wait. After a failure that stops the scenario, it is left out.
+    /// Begins a step unless it has to wait, or a failure has stopped the scenario.
     fn begin_if_ready<'s>(&mut self, step: &'s Step) -> Option<Task<'s>> {
         let Self { testbed, rows, .. } = self;
         let is_deferred = self.defers_checks && matches!(step.kind, StepKind::Expect(_));

@@ -33,7 +33,7 @@ pub struct AddedClients {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Place {
     role: GroupId,
-    /// The first node of its side; `None` on the first side, which is also there without a partition.
+    /// The first node of its side; `None` for the first side, or without a partition.
     side: Option<Station>,
 }
 

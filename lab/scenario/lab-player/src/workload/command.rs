@@ -63,7 +63,7 @@ struct Pace {
     every: Duration,
     /// The time of the next write; `None` until the first read has been tried.
     next: Option<Timestamp>,
-    /// The end of the current burst. Until then, the next write begins as soon as one is acknowledged.
+    /// The end of the current burst, in which a write begins as soon as one is acknowledged.
     burst_end: Timestamp,
     /// The number of concurrent writes in that burst.
     burst_writes: usize,

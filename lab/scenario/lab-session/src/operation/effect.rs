@@ -15,6 +15,8 @@ use lab_backend::serving;
 use node::NodeSnapshot;
 use top::api::{AdminCommand, Work};
 
+use crate::settling::live_snapshots;
+
 /// The state of the roles before an operation.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Before {
@@ -167,7 +169,7 @@ fn may_move(command: &AdminCommand, world: &dyn Backend) -> Vec<GroupId> {
 /// members apply a move at different times.
 fn owner(world: &dyn Backend, of: &NodeSnapshot, group: GroupId) -> Option<NodeId> {
     let own = of.view?;
-    let members = world.live().iter().filter_map(|it| world.snapshot(it));
+    let members = live_snapshots(world);
     let members = members.filter(|it| it.view == Some(own));
     Some(
         members

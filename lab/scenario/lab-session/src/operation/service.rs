@@ -13,6 +13,7 @@ use lab_plan::Names;
 use middle::settings::Settings;
 
 use super::Outcome;
+use crate::settling::live_snapshots;
 
 /// The least time allowed for a node to boot and join a running cluster. Our choice.
 const JOIN_MAX: Duration = Duration::from_secs(300);
@@ -118,8 +119,7 @@ impl ServiceWait {
 
     /// Returns whether no member has the old service in its view, or a successor has joined.
     fn is_out(&self, world: &dyn Backend) -> bool {
-        let live = world.live();
-        let snapshots = live.iter().filter_map(|it| world.snapshot(it));
+        let snapshots = live_snapshots(world);
         let mut members = snapshots.filter(|it| it.state != NodeState::Joining);
         let counts = |member: &node::NodeSnapshot| {
             member

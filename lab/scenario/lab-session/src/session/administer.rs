@@ -15,6 +15,7 @@ use top::api::{AdminCommand, Object};
 use top::restype::{CheckpointKey, CheckpointKind};
 
 use crate::operation::{ServiceWait, Underway};
+use crate::settling::live_snapshots;
 use crate::unfit::Unfit;
 
 /// The lasting consequences of an administrator's earlier commands.
@@ -177,6 +178,7 @@ impl Administrator {
     }
 }
 
+/// Stops the cluster service of nodes gracefully.
 pub(super) fn stop(world: &mut dyn Backend, nodes: Vec<NodeId>) -> Result<Underway, Unfit> {
     let mut waits = Vec::new();
     for node in nodes {
@@ -186,6 +188,7 @@ pub(super) fn stop(world: &mut dyn Backend, nodes: Vec<NodeId>) -> Result<Underw
     Ok(Underway::of_services(waits))
 }
 
+/// Reboots nodes into another release of Windows Server.
 pub(super) fn upgrade(
     world: &mut dyn Backend,
     nodes: Vec<NodeId>,
@@ -231,9 +234,7 @@ pub(super) fn write_key(
 /// cluster but not form one (NeedsPreventQuorum; reference section 4.3).
 fn needs_prevent_quorum(world: &dyn Backend, node: NodeId) -> bool {
     let key = NodeSettings::key(node);
-    let live = world.live();
-    let active = live.iter().filter_map(|it| world.snapshot(it));
-    let mut active = active.filter(|it| it.ready);
+    let mut active = live_snapshots(world).filter(|it| it.ready);
     active.any(|it| it.hive.dword(&key, "NeedsPreventQuorum") == Some(1))
 }
 

@@ -159,6 +159,8 @@ impl Injection {
 /// Returns each object that the backend action `made` should hit. `whole`
 /// has all backend actions that the lab file's fault translates to, including `made`.
 fn of(made: &Made, whole: &[Made], kind: &FaultKind, world: &dyn Backend) -> Vec<Target> {
+    let names = &world.plan.names;
+    let hit = |name, observed| vec![Target::new(name, Probe::Known(Finding::hit(observed)))];
     match made {
         Made::Fault(Fault::Machine(node, fault)) => {
             vec![machines::of((*node).into(), Some(*fault), world)]
@@ -166,7 +168,7 @@ fn of(made: &Made, whole: &[Made], kind: &FaultKind, world: &dyn Backend) -> Vec
         Made::PowerOn(node) => vec![machines::of((*node).into(), None, world)],
         Made::Other(station, fault) => vec![machines::of(*station, *fault, world)],
         Made::Nothing(station, why) => {
-            let name = world.plan.names.of_machine(station.0.into());
+            let name = names.of_machine(station.0.into());
             vec![Target::new(name, Probe::Known(Finding::missed(why)))]
         }
         Made::Rules(rules) => networks::of(rules, true, kind, world),
@@ -182,26 +184,15 @@ fn of(made: &Made, whole: &[Made], kind: &FaultKind, world: &dyn Backend) -> Vec
         }
         Made::Fault(Fault::VolumeCorrupted(disk)) => vec![storage::of_dirty_bit(*disk, world)],
         Made::Fault(Fault::RootCorrupted(disk)) => {
-            let damaged = Finding::hit("its root directory is overwritten");
-            vec![Target::new(
-                world.plan.names.of_disk(*disk),
-                Probe::Known(damaged),
-            )]
+            hit(names.of_disk(*disk), "its root directory is overwritten")
         }
         Made::Fault(Fault::TableCorrupted(disk)) => {
-            let damaged = Finding::hit("its partition table is overwritten");
-            vec![Target::new(
-                world.plan.names.of_disk(*disk),
-                Probe::Known(damaged),
-            )]
+            hit(names.of_disk(*disk), "its partition table is overwritten")
         }
-        Made::Fault(Fault::ArrayPower(array)) => {
-            let restarted = Finding::hit("its target has lost its sessions and restarted");
-            vec![Target::new(
-                world.plan.names.of_array(*array),
-                Probe::Known(restarted),
-            )]
-        }
+        Made::Fault(Fault::ArrayPower(array)) => hit(
+            names.of_array(*array),
+            "its target has lost its sessions and restarted",
+        ),
         Made::Fault(Fault::Resource(resource, behaviour, scope))
             if *scope != Scope::ALL || *behaviour == Behaviour::Flapping =>
         {

@@ -1,6 +1,8 @@
 //! Resolves the names in a step to the ids of the lab's plan. The plan follows the cluster, so it
 //! also has the objects that earlier steps have created. An unknown name is [`Unfit::Unknown`].
 
+use std::fmt::Display;
+
 use admin_api::{Kind, ObjectRef};
 use base::{DiskId, GroupId, NodeId, ResourceId};
 use lab_backend::backend::Backend;
@@ -33,21 +35,22 @@ pub enum Of {
 
 /// Finds a node by its name.
 pub(super) fn node(plan: &Plan, name: &str) -> Result<NodeId, Unfit> {
-    let node = plan.names.node(name);
-    node.ok_or_else(|| Unfit::Unknown(format!("node `{name}`")))
+    found(plan.names.node(name), "node", &name)
 }
 
 /// Finds a group by its name.
 pub(super) fn group(plan: &Plan, name: &str) -> Result<GroupId, Unfit> {
-    let group = plan.names.group(name);
-    group.ok_or_else(|| Unfit::Unknown(format!("group `{name}`")))
+    found(plan.names.group(name), "group", &name)
 }
 
 /// Resolves `ARRAY/LUN` to a disk.
 pub(super) fn disk_named(plan: &Plan, name: &str) -> Result<DiskId, Unfit> {
     let mut disks = plan.disks.iter().map(|it| it.id);
-    let disk = disks.find(|it| plan.names.of_disk(*it) == name);
-    disk.ok_or_else(|| Unfit::Unknown(format!("disk `{name}`")))
+    found(
+        disks.find(|it| plan.names.of_disk(*it) == name),
+        "disk",
+        &name,
+    )
 }
 
 /// Resolves `GROUP/RESOURCE`, or a name that only one group has, to a resource.
@@ -87,9 +90,11 @@ pub(super) fn target(plan: &Plan, ObjectRef { kind, name }: &ObjectRef) -> Resul
         Kind::Resource => split(plan, &named()?).map(|(group, it)| Of::Resource(group, it))?,
         Kind::Interface => interface(&named()?)?,
     };
-    let name = name.as_deref().unwrap_or_default();
-    let unknown = |_| Unfit::Unknown(format!("{} `{name}`", kind.label()));
-    object(plan, &of).map_err(unknown)
+    found(
+        object(plan, &of).ok(),
+        kind.label(),
+        &name.as_deref().unwrap_or_default(),
+    )
 }
 
 fn interface(name: &str) -> Result<Of, Unfit> {
@@ -132,13 +137,11 @@ pub(super) fn object(plan: &Plan, of: &Of) -> Result<Object, Unfit> {
 
 pub(crate) fn array(plan: &Plan, name: &str) -> Result<usize, Unfit> {
     let mut arrays = plan.arrays.iter();
-    let array = arrays.position(|it| it.name == name);
-    array.ok_or_else(|| Unfit::Unknown(format!("array `{name}`")))
+    found(arrays.position(|it| it.name == name), "array", &name)
 }
 
 pub(crate) fn disk(plan: &Plan, lun: &LunRef) -> Result<DiskId, Unfit> {
-    let disk = plan.names.disk(lun);
-    disk.ok_or_else(|| Unfit::Unknown(format!("logical unit `{lun}`")))
+    found(plan.names.disk(lun), "logical unit", lun)
 }
 
 pub(crate) fn resource(plan: &Plan, group: &str, resource: &str) -> Result<ResourceId, Unfit> {
@@ -149,9 +152,12 @@ pub(crate) fn resource(plan: &Plan, group: &str, resource: &str) -> Result<Resou
 /// Returns the availability group resource of a group.
 pub(super) fn availability_group(plan: &Plan, name: &str) -> Result<ResourceId, Unfit> {
     let mut resources = plan.model.of_group(group(plan, name)?);
-    let found = resources.find(|(_, it)| it.kind().is_replicated());
-    let missing = || Unfit::Unknown(format!("availability group in group `{name}`"));
-    found.map(|(id, _)| id).ok_or_else(missing)
+    let replicated = resources.find(|(_, it)| it.kind().is_replicated());
+    found(
+        replicated.map(|(id, _)| id),
+        "availability group in group",
+        &name,
+    )
 }
 
 /// Returns the Network Name resource that has this name.
@@ -161,9 +167,8 @@ pub(super) fn network_name(plan: &Plan, name: &str) -> Result<ResourceId, Unfit>
         _ => false,
     };
     let mut resources = plan.model.resources.iter();
-    let found = resources.find(|(_, settings)| is_it(&settings.parameters));
-    let unknown = || Unfit::Unknown(format!("network name `{name}`"));
-    found.map(|(id, _)| *id).ok_or_else(unknown)
+    let named = resources.find(|(_, settings)| is_it(&settings.parameters));
+    found(named.map(|(id, _)| *id), "network name", &name)
 }
 
 /// Returns the names of the cluster's current groups, each with those of its resources.
@@ -183,6 +188,9 @@ pub(crate) fn replicated_disk<'w>(
 ) -> Result<(DiskId, &'w ReplicatedDisk), Unfit> {
     let id = disk(&world.plan, lun)?;
     let disk = world.outside.products().replicated_disk(id);
-    disk.map(|it| (id, it))
-        .ok_or_else(|| Unfit::Unknown(format!("replicated disk `{lun}`")))
+    Ok((id, found(disk, "replicated disk", lun)?))
+}
+
+fn found<T>(object: Option<T>, kind: &str, name: &dyn Display) -> Result<T, Unfit> {
+    object.ok_or_else(|| Unfit::Unknown(format!("{kind} `{name}`")))
 }

@@ -6,6 +6,7 @@ use lab_backend::log::{Entry, What, WorldEvent};
 use lab_backend::observation::authority;
 
 use super::{JOIN_TIME, QUIET};
+use crate::settling::live_snapshots;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Formation {
@@ -29,7 +30,7 @@ impl Formation {
     /// Returns when the wait for a node's next attempt, or for a preferred owner, is over.
     pub(super) fn until(&self, world: &dyn Backend) -> Option<Timestamp> {
         let Some(member) = authority(world) else {
-            let mut snapshots = world.live().iter().filter_map(|it| world.snapshot(it));
+            let mut snapshots = live_snapshots(world);
             let freed_at = self
                 .freed_at
                 .filter(|_| snapshots.any(|it| it.state == NodeState::Joining))?;

@@ -196,7 +196,7 @@ impl Settling {
     /// all as up.
     fn reconnects_by(&self, world: &dyn Backend) -> Option<Timestamp> {
         let repaired_at = self.repaired_at?;
-        let snapshots = world.live().iter().filter_map(|it| world.snapshot(it));
+        let snapshots = live_snapshots(world);
         let mut states = snapshots.flat_map(|it| it.interfaces.values());
         let is_down =
             states.any(|it| matches!(it, InterfaceState::Failed | InterfaceState::Unreachable));
@@ -225,13 +225,13 @@ impl Settling {
 
 /// Returns whether a member is in a regroup, or arbitrates for the witness.
 pub(crate) fn is_regrouping(world: &dyn Backend) -> bool {
-    let mut snapshots = world.live().iter().filter_map(|it| world.snapshot(it));
+    let mut snapshots = live_snapshots(world);
     snapshots.any(|it| it.state != NodeState::Joining && !is_active(it))
 }
 
 /// Returns whether the cluster waits for an isolated node that still owns a virtual machine.
 fn awaits_isolated_host(world: &dyn Backend) -> bool {
-    let snapshots = world.live().iter().filter_map(|it| world.snapshot(it));
+    let snapshots = live_snapshots(world);
     snapshots.filter(|it| is_active(it)).any(|member| {
         let mut isolated = member
             .standings
@@ -266,7 +266,7 @@ fn is_repairing(world: &dyn Backend) -> bool {
 
 /// Returns whether the cluster regroups, or is starting, stopping or moving something.
 fn is_busy(world: &dyn Backend) -> bool {
-    let mut snapshots = world.live().iter().filter_map(|it| world.snapshot(it));
+    let mut snapshots = live_snapshots(world);
     let is_pending = |it: &ResourceState| it.is_pending();
 
     is_regrouping(world)
@@ -304,4 +304,9 @@ fn activity(notice: &Notice) -> Option<Duration> {
         | Notice::OfProduct { .. } => Some(Duration::ZERO),
         _ => None,
     }
+}
+
+/// Returns the snapshots of the nodes that are live.
+pub(crate) fn live_snapshots(world: &dyn Backend) -> impl Iterator<Item = &node::NodeSnapshot> {
+    world.live().iter().filter_map(|it| world.snapshot(it))
 }
