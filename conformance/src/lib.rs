@@ -67,8 +67,8 @@ pub use selection::Selection;
 pub use shape::{Corosync, Shape, Stack};
 pub use sources::{Document, address, document};
 pub use subject::{
-    BackendSubject, Check, Database, Factory, Health, Of, Refusal, Shaped, Simulator, Subject,
-    Told, Violation,
+    BackendSubject, Check, Database, Factory, Health, Of, PlainReply, Refusal, Shaped, Simulator,
+    Subject, Violation,
 };
 pub use suite::{Heard, Listed, list, run_silently, run_with_progress};
 pub use table::{Line, Outcome, Table};

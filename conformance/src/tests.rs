@@ -5,7 +5,7 @@ use crate::case::{Case, Mark, Stop, Verdict};
 use crate::observation::{
     Event, GroupSeen, NodeSeen, Observation, ResourceSeen, Service, Votes, WitnessSeen,
 };
-use crate::subject::{Check, Database, Factory, Health, Of, Refusal, Subject, Told};
+use crate::subject::{Check, Database, Factory, Health, Of, PlainReply, Refusal, Subject};
 use crate::{Clause, Register, Report, Scope, Status, all_cases, run_case};
 use base::{
     Generation, GroupState, NodeId, NodeState, Notice, PaxosTag, QuorumModel, ResourceId,
@@ -97,8 +97,8 @@ impl Subject for Scripted {
         self.doubt.take().map_or(Ok(()), Err)
     }
 
-    fn setting(&mut self, _: &crate::Of, name: &str) -> Result<crate::Told, Refusal> {
-        Ok(crate::Told::Value(name.to_owned()))
+    fn setting(&mut self, _: &crate::Of, name: &str) -> Result<crate::PlainReply, Refusal> {
+        Ok(crate::PlainReply::Value(name.to_owned()))
     }
 
     fn refuse(&mut self, _: &str, _: u32) -> Result<(), Refusal> {
@@ -388,18 +388,18 @@ impl Subject for Reader {
         self.read(&format!("scenario:\n{}{step}", self.made))
     }
 
-    fn answer(&mut self, action: &str) -> Result<Told, Refusal> {
+    fn answer(&mut self, action: &str) -> Result<PlainReply, Refusal> {
         // The cluster may refuse the action, which a lab file step must declare with `try`.
         let attempt = action.replacen('{', "{ try: true,", 1);
-        self.act(&attempt).map(|()| Told::Done)
+        self.act(&attempt).map(|()| PlainReply::Done)
     }
 
-    fn property(&mut self, _: Option<&str>, _: &Of, _: &str) -> Result<Told, Refusal> {
-        Ok(Told::Done)
+    fn property(&mut self, _: Option<&str>, _: &Of, _: &str) -> Result<PlainReply, Refusal> {
+        Ok(PlainReply::Done)
     }
 
-    fn objects(&mut self, _: &str) -> Result<Told, Refusal> {
-        Ok(Told::Done)
+    fn objects(&mut self, _: &str) -> Result<PlainReply, Refusal> {
+        Ok(PlainReply::Done)
     }
 
     fn run_command(&mut self, _: &str, _: &str) -> Result<Option<i32>, Refusal> {
@@ -438,8 +438,8 @@ impl Subject for Reader {
         Ok(())
     }
 
-    fn control(&mut self, _: &Of, _: u32, _: &[u8]) -> Result<Told, Refusal> {
-        Ok(Told::Done)
+    fn control(&mut self, _: &Of, _: u32, _: &[u8]) -> Result<PlainReply, Refusal> {
+        Ok(PlainReply::Done)
     }
 
     fn health(&mut self, _: &str, _: Health) -> Result<(), Refusal> {

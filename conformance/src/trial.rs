@@ -19,7 +19,7 @@ use crate::evidence::Evidence;
 use crate::measurement::{Headline, NodeMeasurement, Weight};
 use crate::observation::{Event, Frame, Observation, Service, Sign};
 use crate::shape::Shape;
-use crate::subject::{Check, Database, Health, Of, Subject, Told, Violation};
+use crate::subject::{Check, Database, Health, Of, PlainReply, Subject, Violation};
 use crate::timed::Timed;
 use crate::timeline::Timeline;
 use crate::words::Worded;
@@ -183,11 +183,11 @@ impl<'a> Trial<'a> {
     ///
     /// # Errors
     /// When the subject cannot show it.
-    pub fn answer(&mut self, action: impl AsRef<str>) -> Result<Told, Stop> {
+    pub fn answer(&mut self, action: impl AsRef<str>) -> Result<PlainReply, Stop> {
         self.step(action.as_ref(), false);
         let told = self.subject.answer(action.as_ref())?;
         Ok(if self.view.hides_state() {
-            Told::Done
+            PlainReply::Done
         } else {
             told
         })
@@ -197,7 +197,12 @@ impl<'a> Trial<'a> {
     ///
     /// # Errors
     /// When the subject cannot.
-    pub fn property(&mut self, through: Option<&str>, of: &Of, name: &str) -> Result<Told, Stop> {
+    pub fn property(
+        &mut self,
+        through: Option<&str>,
+        of: &Of,
+        name: &str,
+    ) -> Result<PlainReply, Stop> {
         Ok(self.state()?.property(through, of, name)?)
     }
 
@@ -205,7 +210,7 @@ impl<'a> Trial<'a> {
     ///
     /// # Errors
     /// When the subject cannot.
-    pub fn control(&mut self, of: &Of, code: u32, input: &[u8]) -> Result<Told, Stop> {
+    pub fn control(&mut self, of: &Of, code: u32, input: &[u8]) -> Result<PlainReply, Stop> {
         Ok(self.state()?.control(of, code, input)?)
     }
 
@@ -215,7 +220,7 @@ impl<'a> Trial<'a> {
     /// When the subject cannot; failed when the cluster refuses.
     pub fn objects(&mut self, through: &str) -> Result<Vec<String>, Stop> {
         match self.state()?.objects(through)? {
-            Told::Value(lines) => Ok(lines.lines().map(str::to_owned).collect()),
+            PlainReply::Value(lines) => Ok(lines.lines().map(str::to_owned).collect()),
             _ => {
                 self.check("the objects are listed", false)?;
                 Ok(Vec::new())

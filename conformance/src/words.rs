@@ -4,7 +4,7 @@ use base::{GroupState, NodeId, PaxosTag, QuorumModel, ResourceState};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use crate::subject::Told;
+use crate::subject::PlainReply;
 
 /// A value that a case can compare and print.
 pub trait Worded {
@@ -50,7 +50,7 @@ impl Worded for Duration {
     }
 }
 
-impl Worded for Told {
+impl Worded for PlainReply {
     fn words(&self) -> String {
         match self {
             Self::Done => "`done`".to_owned(),
@@ -121,7 +121,7 @@ mod tests {
         assert_eq!(vec!["n1", "n2"].words(), "n1, n2");
         assert_eq!(BTreeSet::<&str>::new().words(), "nothing");
         assert_eq!(Duration::from_millis(1_500).words(), "1.500 s");
-        let refused = Told::Refused(5070, "n1 is paused".to_owned());
+        let refused = PlainReply::Refused(5070, "n1 is paused".to_owned());
         assert_eq!(refused.words(), "a refusal with error 5070: n1 is paused");
     }
 }

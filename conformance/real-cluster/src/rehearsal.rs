@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use base::{Generation, PaxosTag};
 use conformance::{
-    Case, Document, Evidence, Factory, Health, Observation, Of, Refusal, Shape, Shaped, Stop,
-    Subject, Told, Trial, Verdict, in_time, run_case,
+    Case, Document, Evidence, Factory, Health, Observation, Of, PlainReply, Refusal, Shape, Shaped,
+    Stop, Subject, Trial, Verdict, in_time, run_case,
 };
 use lab_file::ClusterKind;
 
@@ -254,19 +254,24 @@ impl Subject for Rehearsal {
         self.simulator.act(action)
     }
 
-    fn answer(&mut self, action: &str) -> Result<Told, Refusal> {
+    fn answer(&mut self, action: &str) -> Result<PlainReply, Refusal> {
         self.step(|script, seen| script.action(action, seen))?;
         self.simulator.answer(action)
     }
 
-    fn property(&mut self, through: Option<&str>, of: &Of, name: &str) -> Result<Told, Refusal> {
+    fn property(
+        &mut self,
+        through: Option<&str>,
+        of: &Of,
+        name: &str,
+    ) -> Result<PlainReply, Refusal> {
         self.step(|script, _| Ok(vec![script.read(of, name)?]))?;
         self.simulator.property(through, of, name)
     }
 
     /// Reads a setting. On Pacemaker the value comes from the surveyed shape of the cluster, so no
     /// command is sent.
-    fn setting(&mut self, of: &Of, name: &str) -> Result<Told, Refusal> {
+    fn setting(&mut self, of: &Of, name: &str) -> Result<PlainReply, Refusal> {
         match self.script.survey.file.kind {
             ClusterKind::Windows => self.property(None, of, name),
             ClusterKind::Pacemaker => self.simulator.setting(of, name),

@@ -7,7 +7,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use base::Timestamp;
-use conformance::{Health, Observation, Of, PollChecks, Refusal, Shape, Subject, Told, Violation};
+use conformance::{
+    Health, Observation, Of, PlainReply, PollChecks, Refusal, Shape, Subject, Violation,
+};
 use remote_sessions::{Answer, transcript};
 
 use crate::cluster::{Cluster, Looks};
@@ -116,7 +118,7 @@ impl Real {
     }
 
     /// Runs operations batch by batch, and stops at the first refusal.
-    fn carry_out(&mut self, operations: &[RemoteOperation]) -> Result<Told, Refusal> {
+    fn carry_out(&mut self, operations: &[RemoteOperation]) -> Result<PlainReply, Refusal> {
         if operations.iter().any(|it| it.place().is_none()) {
             self.await_member();
         }
@@ -137,15 +139,15 @@ impl Real {
                 self.done = (*began.get_or_insert(from), to);
             }
             if !answer.ok {
-                return Ok(Told::Refused(answer.code, answer.text));
+                return Ok(PlainReply::Refused(answer.code, answer.text));
             }
         }
-        Ok(Told::Done)
+        Ok(PlainReply::Done)
     }
 
     fn demand(&mut self, operations: &[RemoteOperation]) -> Result<(), Refusal> {
         match self.carry_out(operations)? {
-            Told::Refused(_, why) => Err(broken(why)),
+            PlainReply::Refused(_, why) => Err(broken(why)),
             _ => Ok(()),
         }
     }
@@ -403,24 +405,29 @@ impl Subject for Real {
     fn act(&mut self, action: &str) -> Result<(), Refusal> {
         match self.answer(action)? {
             // A refusal without an error code comes from the command, not from the cluster.
-            Told::Refused(0, why) => Err(broken(why)),
+            PlainReply::Refused(0, why) => Err(broken(why)),
             _ => Ok(()),
         }
     }
 
-    fn answer(&mut self, action: &str) -> Result<Told, Refusal> {
+    fn answer(&mut self, action: &str) -> Result<PlainReply, Refusal> {
         if !self.is_routable {
             self.observe();
         }
         let operations = self.script.action(action, &self.observer.seen)?;
         let told = self.carry_out(&operations)?;
-        if matches!(told, Told::Refused(0, _)) {
+        if matches!(told, PlainReply::Refused(0, _)) {
             self.caveat = Some("the refusal has no error number that could be read".to_owned());
         }
         Ok(told)
     }
 
-    fn property(&mut self, through: Option<&str>, of: &Of, name: &str) -> Result<Told, Refusal> {
+    fn property(
+        &mut self,
+        through: Option<&str>,
+        of: &Of,
+        name: &str,
+    ) -> Result<PlainReply, Refusal> {
         let read = self.script.read(of, name)?;
         let through = through.map(|it| self.script.member(it)).transpose()?;
         if through.is_none() {
@@ -434,8 +441,8 @@ impl Subject for Real {
             .run(&read, through)
             .map_err(broken)?;
         Ok(match answer.ok {
-            true => Told::Value(answer.text),
-            false => Told::Refused(answer.code, answer.text),
+            true => PlainReply::Value(answer.text),
+            false => PlainReply::Refused(answer.code, answer.text),
         })
     }
 

@@ -5,7 +5,7 @@ use super::{EVENTUALLY, SAMPLE, SINCE_2008, SINCE_2012, SINCE_2012R2, SINCE_2016
 use crate::case::{Case, Mark};
 use crate::lab::{Lab, Witness};
 use crate::observation::Observation;
-use crate::subject::{Of, Told};
+use crate::subject::{Of, PlainReply};
 use base::{Generation, HaltReason, Notice};
 
 pub(super) fn cases() -> Vec<Case> {
@@ -359,7 +359,7 @@ fn a_node_that_was_away_while_another_was_added_joins_again() -> Case {
             // Wait for the new view: commands are not accepted during a regroup.
             trial.run(secs(20));
             let told = trial.answer("{ do: add, node: n5 }")?;
-            trial.equal("the answer", told, Told::Done)?;
+            trial.equal("the answer", told, PlainReply::Done)?;
             trial.needs(EVENTUALLY, "n5 is a member again, without n4", |seen| {
                 seen.all_up(["n1", "n2", "n3", "n5"]) && !seen.up("n4")
             })?;

@@ -3,7 +3,7 @@
 use super::{SINCE_2008, SINCE_2012, secs};
 use crate::case::{Case, Mark, Stop};
 use crate::lab::Lab;
-use crate::subject::{Of, Told};
+use crate::subject::{Of, PlainReply};
 use crate::trial::Trial;
 use base::{Notice, ResourceState};
 
@@ -48,7 +48,8 @@ fn the_owner_of_the_lock_can_be_asked_for() -> Case {
             });
             let name = hex::encode(wide(&owner.unwrap_or_default()));
             // The first four bytes (eight hex digits) are the update's number.
-            let named = matches!(&told, Told::Value(it) if it.get(8..) == Some(name.as_str()));
+            let named =
+                matches!(&told, PlainReply::Value(it) if it.get(8..) == Some(name.as_str()));
             trial.check("the answer names it", named)
         }),
     }
@@ -66,7 +67,7 @@ fn the_cluster_knows_what_it_takes_to_lose_quorum() -> Case {
             trial.form(&Lab::of(3))?;
             let asks = |trial: &mut Trial<'_>, expected: u32| -> Result<(), Stop> {
                 let told = trial.control(&Of::Cluster, CHECK_VOTER_DOWN, &wide("2"))?;
-                let expected = Told::Value(hex::encode(expected.to_le_bytes()));
+                let expected = PlainReply::Value(hex::encode(expected.to_le_bytes()));
                 trial.equal("whether quorum is lost without n2", told, expected)
             };
             asks(trial, 0)?;
@@ -102,7 +103,7 @@ fn an_evicted_voter_is_not_one_that_is_down() -> Case {
             trial.run(secs(5));
             for (code, loses) in [(CHECK_VOTER_DOWN, 1_u32), (CHECK_VOTER_EVICT, 0)] {
                 let told = trial.control(&Of::Cluster, code, &wide("3"))?;
-                let expected = Told::Value(hex::encode(loses.to_le_bytes()));
+                let expected = PlainReply::Value(hex::encode(loses.to_le_bytes()));
                 trial.equal("whether quorum is lost without n3", told, expected)?;
             }
             trial.act("{ do: evict, node: n3 }")?;
@@ -135,7 +136,7 @@ fn a_name_registers_again_on_request() -> Case {
             trial.equal("registrations that failed by themselves", early, 0)?;
             let name = Of::Resource("fs".into(), "name".into());
             let told = trial.control(&name, REGISTER_DNS_RECORDS, &[])?;
-            trial.equal("the answer", told, Told::Value(String::new()))?;
+            trial.equal("the answer", told, PlainReply::Value(String::new()))?;
             trial.within(secs(10), "a registration fails", |seen| {
                 seen.since(mark).any(|logged| refused(&logged.notice))
             })?;

@@ -6,7 +6,7 @@ use super::{EVENTUALLY, PROGRAM, SAMPLE, SINCE_2008, SINCE_2008R2, has_stopped, 
 use crate::case::{Case, Mark, Stop};
 use crate::lab::{Lab, Witness};
 use crate::observation::{Observation, WitnessState};
-use crate::subject::{Of, Told};
+use crate::subject::{Of, PlainReply};
 use crate::trial::Trial;
 use base::{Generation, HaltReason, Notice};
 use std::collections::BTreeSet;
@@ -33,7 +33,7 @@ const DELAY: &str = "property: ClusterGroupWaitDelay";
 
 fn change(trial: &mut Trial<'_>, seconds: u32) -> Result<(), Stop> {
     let told = trial.answer(format!("{{ do: set, {DELAY}, value: {seconds} }}"))?;
-    trial.equal("the answer", told, Told::Done)
+    trial.equal("the answer", told, PlainReply::Done)
 }
 
 fn is_changed(trial: &mut Trial<'_>, seconds: u32) -> Result<(), Stop> {
@@ -98,7 +98,7 @@ fn with_a_broken_disk(trial: &mut Trial<'_>) -> Result<(String, usize), Stop> {
     // While the membership changes, the request may be refused with 5925 (no quorum), so retry.
     for _ in 0..5 {
         let told = trial.answer(format!("{{ do: set, {DELAY}, value: 21 }}"))?;
-        if told == Told::Done {
+        if told == PlainReply::Done {
             return Ok((broken, mark));
         }
         trial.run(secs(10));
@@ -162,7 +162,7 @@ fn a_node_that_stopped_for_its_disk_joins_again() -> Case {
                 seen.all_up(["n1", "n2", "n3", "n4"])
             })?;
             let told = trial.property(Some(&broken), &Of::Cluster, "ClusterGroupWaitDelay")?;
-            trial.equal("its answer", told, Told::Value("21".into()))
+            trial.equal("its answer", told, PlainReply::Value("21".into()))
         }),
     }
 }
@@ -192,7 +192,7 @@ fn what_fails_on_one_node_succeeds_for_the_cluster() -> Case {
             trial.check("all of them the same", all_alike)?;
             for node in others(&broken) {
                 let told = trial.property(Some(node), &Of::Cluster, "ClusterGroupWaitDelay")?;
-                let expected = Told::Value("21".into());
+                let expected = PlainReply::Value("21".into());
                 trial.equal(&format!("the answer of {node}"), told, expected)?;
             }
             change(trial, 22)
@@ -214,7 +214,7 @@ fn one_after_the_other(trial: &mut Trial<'_>, witness: Witness) -> Result<(), St
     })?;
     trial.run(secs(10));
     let told = trial.answer("{ do: set, group: app, property: FailoverPeriod, value: 77 }")?;
-    trial.equal("the answer", told, Told::Done)?;
+    trial.equal("the answer", told, PlainReply::Done)?;
     trial.run(secs(20));
     trial.power_off(&["n1".into()])
 }
@@ -390,7 +390,7 @@ fn objects_have_their_documented_values() -> Case {
             for (of, name, value) in settings {
                 let action = format!("{{ do: set, {of}, property: {name}, value: {value} }}");
                 let told = trial.answer(action)?;
-                trial.equal("the answer", told, Told::Done)?;
+                trial.equal("the answer", told, PlainReply::Done)?;
             }
             let database = trial.database("n1")?;
             for (of, name, value) in settings {
@@ -430,7 +430,7 @@ fn every_member_answers_for_every_object() -> Case {
             for node in ["n1", "n2", "n3"] {
                 for (object, name, value) in &objects {
                     let told = trial.property(Some(node), object, name)?;
-                    let expected = Told::Value((*value).to_owned());
+                    let expected = PlainReply::Value((*value).to_owned());
                     trial.equal(&format!("{name} as {node} has it"), told, expected)?;
                 }
             }

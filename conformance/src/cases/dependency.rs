@@ -6,7 +6,7 @@ use super::{EVENTUALLY, SAMPLE, SINCE_2008, break_once, enters, secs};
 use crate::case::{Case, Mark, Stop};
 use crate::lab::Lab;
 use crate::observation::Observation;
-use crate::subject::{Of, Told};
+use crate::subject::{Of, PlainReply};
 use crate::trial::Trial;
 use base::ResourceState::{Offline, OfflinePending, Online, OnlinePending};
 use base::{Notice, ResourceState};
@@ -198,7 +198,7 @@ fn set(trial: &mut Trial<'_>, resource: &str, expression: &str) -> Result<(), St
     let told = trial.answer(format!(
         "{{ do: set, resource: app/{resource}, {property} }}"
     ))?;
-    trial.equal("the answer", told, Told::Done)?;
+    trial.equal("the answer", told, PlainReply::Done)?;
     let of = Of::Resource("app".into(), resource.into());
     trial.has(&of, EXPRESSION, expression)
 }

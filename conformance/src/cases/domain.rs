@@ -5,7 +5,7 @@ use super::{EVENTUALLY, SINCE_2008, SINCE_2012, secs};
 use crate::case::{Case, Mark, Stop};
 use crate::lab::Lab;
 use crate::trial::Trial;
-use crate::{Of, Told};
+use crate::{Of, PlainReply};
 use base::{Generation, Notice, ResourceState, code};
 
 pub(super) fn cases() -> Vec<Case> {
@@ -116,7 +116,7 @@ fn shows(trial: &mut Trial<'_>, property: &str, value: &str) -> Result<(), Stop>
 pub(super) fn property(trial: &mut Trial<'_>, property: &str) -> Result<String, Stop> {
     trial.run(UPDATE);
     match trial.property(None, &name(), property)? {
-        Told::Value(value) => Ok(value),
+        PlainReply::Value(value) => Ok(value),
         _ => {
             trial.check(&format!("the name has a property {property}"), false)?;
             Ok(String::new())

@@ -112,7 +112,7 @@ fn the_voter_of_two_must_stay() -> Case {
             })?;
             trial.run(secs(60));
             let told = trial.property(None, &Of::Node(voter.clone()), "DynamicWeight")?;
-            trial.equal("the vote of n2", told, crate::Told::Value("1".into()))?;
+            trial.equal("the vote of n2", told, crate::PlainReply::Value("1".into()))?;
             trial.power_off(&[other])?;
             trial.run(secs(60));
             trial.stays(secs(120), "the voter goes on", |seen| seen.up(&voter))

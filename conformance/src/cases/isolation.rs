@@ -3,7 +3,7 @@
 use super::{EVENTUALLY, PROGRAM, SAMPLE, SINCE_2008, SINCE_2016, enters, secs};
 use crate::case::{Case, Mark};
 use crate::lab::Lab;
-use crate::subject::Told;
+use crate::subject::PlainReply;
 use base::{Notice, ResourceState};
 
 pub(super) fn cases() -> Vec<Case> {
@@ -99,7 +99,7 @@ fn a_type_gets_no_more_monitors_than_it_may() -> Case {
                 trial.form(&two_programs())?;
                 let set = "do: set, type: Generic Application, property: MaximumMonitors";
                 let told = trial.answer(format!("{{ {set}, value: {most} }}"))?;
-                trial.equal("the answer", told, Told::Done)?;
+                trial.equal("the answer", told, PlainReply::Done)?;
                 trial.fault(format!("{{ resource: {PROGRAM}, do: hang }}"))?;
                 trial.run(secs(60));
                 trial.needs(EVENTUALLY, "both are online again", |seen| {

@@ -48,7 +48,7 @@ fn only_disks_have_it() -> Case {
         run: Box::new(|trial| {
             trial.form(&Lab::of(2).file_group())?;
             let told = trial.answer("{ do: maintenance, resource: fs/name, value: true }")?;
-            let refused = matches!(told, crate::Told::Refused(..));
+            let refused = matches!(told, crate::PlainReply::Refused(..));
             trial.check(
                 &format!("it is refused, and the answer is {}", told.words()),
                 refused,

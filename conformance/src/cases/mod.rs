@@ -78,7 +78,7 @@ use recovery::{break_once, fails_over, restarts_in_place};
 
 use crate::case::{Case, Stop};
 use crate::observation::{Observation, Service};
-use crate::subject::{Of, Told};
+use crate::subject::{Of, PlainReply};
 use crate::trial::Trial;
 use base::Generation::{V2008, V2008R2, V2012, V2012R2, V2016, V2019, V2022, V2025};
 use base::{Generation, Notice, ResourceId, ResourceState};
@@ -238,7 +238,7 @@ fn all_answer(
 ) -> Result<(), Stop> {
     nodes.iter().map(AsRef::as_ref).try_for_each(|node| {
         let told = trial.property(Some(node), of, name)?;
-        let expected = Told::Value(expected.to_owned());
+        let expected = PlainReply::Value(expected.to_owned());
         trial.equal(&format!("{name} through {node}"), told, expected)
     })
 }

@@ -4,7 +4,7 @@ use super::{ALL, EVENTUALLY, PROGRAM, SAMPLE, SINCE_2008, SINCE_2008R2, SINCE_20
 use crate::case::{Case, Mark, Stop};
 use crate::lab::Lab;
 use crate::observation::{Observation, Service};
-use crate::subject::Told;
+use crate::subject::PlainReply;
 use crate::trial::Trial;
 use base::{EntryName, Generation, Notice, ResourceState};
 use std::time::Duration;
@@ -242,7 +242,7 @@ fn a_service_that_hangs_is_ended_after_its_timeout() -> Case {
                 if !set.is_empty() {
                     let told = trial
                         .answer(format!("{{ do: set, property: {set}, value: {seconds} }}"))?;
-                    trial.equal("the answer", told, Told::Done)?;
+                    trial.equal("the answer", told, PlainReply::Done)?;
                     trial.run(secs(5));
                 }
                 trial.fault("{ node: n3, do: hang }")?;

@@ -30,7 +30,7 @@ fn a_move_past_a_lock() -> Case {
             trial.run(secs(5));
             let to_n2 = "do: move, group: app, to: n2";
             let told = trial.answer(format!("{{ {to_n2} }}"))?;
-            let refused = matches!(told, crate::Told::Refused(..));
+            let refused = matches!(told, crate::PlainReply::Refused(..));
             trial.check("the lock keeps it from moving", refused)?;
             trial.act(format!("{{ {to_n2}, ignore-lock: true }}"))?;
             trial.within(secs(60), "the group is online on n2", |seen| {

@@ -5,7 +5,7 @@ use super::{SAMPLE, SINCE_2008R2, SINCE_2012, secs};
 use crate::case::{Case, Mark};
 use crate::lab::Lab;
 use crate::observation::Protection;
-use crate::subject::{Of, Told};
+use crate::subject::{Of, PlainReply};
 
 pub(super) fn cases() -> Vec<Case> {
     vec![
@@ -132,7 +132,7 @@ fn an_administrator_changes_the_security_level() -> Case {
             for (level, expected) in [("2", Protection::Encrypted), ("1", Protection::Signed)] {
                 let set = format!("{{ do: set, property: SecurityLevel, value: {level} }}");
                 let told = trial.answer(set)?;
-                trial.check("it is set", told == Told::Done)?;
+                trial.check("it is set", told == PlainReply::Done)?;
                 trial.run(secs(20));
                 // Move once first: nodes learn a peer's new level from its next frame.
                 trial.act("{ do: move, group: app }")?;

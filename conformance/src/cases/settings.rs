@@ -7,7 +7,7 @@ use super::{
 use crate::case::{Case, Mark, Stop};
 use crate::lab::{Lab, Witness};
 use crate::observation::Observation;
-use crate::subject::{Of, Told};
+use crate::subject::{Of, PlainReply};
 use crate::trial::Trial;
 use base::{Notice, ResourceState};
 use std::time::Duration;
@@ -33,7 +33,7 @@ fn set(trial: &mut Trial<'_>, of: &str, property: &str, value: u32) -> Result<()
     let told = trial.answer(format!(
         "{{ do: set, {of}{comma}property: {property}, value: {value} }}"
     ))?;
-    trial.equal("the answer", told, Told::Done)
+    trial.equal("the answer", told, PlainReply::Done)
 }
 
 fn intervals_of_a_type_hold_for_its_resources() -> Case {
@@ -144,7 +144,7 @@ fn a_node_is_added_some_time_after_an_eviction() -> Case {
                 let asked = trial.seen().at;
                 let told = trial.answer("{ do: add, node: n3 }")?;
                 let took = trial.seen().at.saturating_sub(asked);
-                trial.equal("the answer", told, Told::Done)?;
+                trial.equal("the answer", told, PlainReply::Done)?;
                 trial.between("the addition", took, bounds)?;
                 trial.within(EVENTUALLY, "n3 is a member again", |seen| seen.up("n3"))?;
             }
@@ -282,7 +282,7 @@ fn the_preferred_site_goes_on_after_an_even_split() -> Case {
                 let told = trial.answer(format!(
                     "{{ do: set, property: PreferredSite, value: {site} }}"
                 ))?;
-                trial.equal("the answer", told, Told::Done)?;
+                trial.equal("the answer", told, PlainReply::Done)?;
                 trial.run(secs(10));
                 trial.fault("{ partition: { between: [[n1, n2], [n3, n4]] } }")?;
                 trial.within(EVENTUALLY, "the preferred site goes on alone", |seen| {

@@ -5,7 +5,7 @@
 use super::{EVENTUALLY, SAMPLE, SINCE_2008R2, secs};
 use crate::case::{Case, Mark, Stop};
 use crate::lab::Lab;
-use crate::subject::{Of, Told};
+use crate::subject::{Of, PlainReply};
 use crate::trial::Trial;
 use base::{Notice, VolumeState};
 use std::collections::BTreeSet;
@@ -66,13 +66,13 @@ fn formed(trial: &mut Trial<'_>) -> Result<(), Stop> {
 fn write(trial: &mut Trial<'_>, node: &str, text: &str) -> Result<(), Stop> {
     let words = format!("node: {node}, resource: vol/csv, value: {text}");
     let told = trial.answer(format!("{{ do: write-volume, {words} }}"))?;
-    trial.check(&format!("{node} writes"), told == Told::Done)
+    trial.check(&format!("{node} writes"), told == PlainReply::Done)
 }
 
 fn read(trial: &mut Trial<'_>, node: &str, text: &str) -> Result<(), Stop> {
     let words = format!("node: {node}, resource: vol/csv, value: {text}");
     let told = trial.answer(format!("{{ do: read-volume, {words} }}"))?;
-    let same = told == Told::Value(text.to_owned());
+    let same = told == PlainReply::Value(text.to_owned());
     trial.check(&format!("{node} reads what was written"), same)
 }
 
@@ -255,7 +255,7 @@ fn a_volume_that_does_not_recover_is_inaccessible() -> Case {
             for node in trial.logged(mark, 5142) {
                 let words = format!("node: {node}, resource: vol/csv, value: x");
                 let told = trial.answer(format!("{{ do: write-volume, {words} }}"))?;
-                let is_refused = matches!(told, Told::Refused(..));
+                let is_refused = matches!(told, PlainReply::Refused(..));
                 trial.check(&format!("{node} cannot write"), is_refused)?;
             }
             Ok(())

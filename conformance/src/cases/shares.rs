@@ -5,7 +5,7 @@
 use super::{ALL, EVENTUALLY, SINCE_2008, secs};
 use crate::case::{Case, Mark, Stop};
 use crate::lab::Lab;
-use crate::subject::{Check, Of, Told};
+use crate::subject::{Check, Of, PlainReply};
 use crate::trial::Trial;
 use base::{Generation, Notice, ResourceState};
 
@@ -167,7 +167,7 @@ fn a_share_of_2003_gets_a_user_limit() -> Case {
             trial.has(&share, "MaxUsers", "4294967295")?;
             let set = "do: set, resource: fs/share, property: MaxUsers, value: 10";
             let told = trial.answer(format!("{{ {set} }}"))?;
-            trial.equal("the answer", told, Told::Done)?;
+            trial.equal("the answer", told, PlainReply::Done)?;
             trial.act("{ do: offline, resource: fs/share }")?;
             trial.needs(secs(60), "the share is offline", |seen| {
                 seen.state(SHARE) == ResourceState::Offline

@@ -4,7 +4,7 @@ use super::{EVENTUALLY, SAMPLE, secs};
 use crate::case::{Case, Mark, Source, Stop};
 use crate::evidence::Evidence::{Documented, Inferred};
 use crate::lab::Lab;
-use crate::subject::Told;
+use crate::subject::PlainReply;
 use crate::trial::Trial;
 use base::{GroupState, ResourceState};
 use std::collections::BTreeMap;
@@ -30,7 +30,7 @@ const PROGRAM: &str = "{ type: generic-application, command: sleep 86400 }";
 /// Runs an action, and asserts that the cluster accepts it.
 pub(super) fn done(trial: &mut Trial<'_>, action: &str) -> Result<(), Stop> {
     let told = trial.answer(action)?;
-    trial.equal(&format!("the answer to `{action}`"), told, Told::Done)
+    trial.equal(&format!("the answer to `{action}`"), told, PlainReply::Done)
 }
 
 /// Forms a cluster with a group `app`, then creates a group `web` in which `high` depends on `low`.

@@ -15,7 +15,7 @@ use lab_environment::{Check, RunState};
 use lab_file::model::Action;
 use lab_session::session::{Session, Unfit};
 
-use super::{Database, Health, Of, Refusal, Subject, Told, invariants};
+use super::{Database, Health, Of, PlainReply, Refusal, Subject, invariants};
 use crate::observation::{
     Event, Frame, GroupSeen, NodeSeen, Observation, ResourceSeen, Service, Votes, WitnessSeen,
     WitnessState,
@@ -142,22 +142,27 @@ impl<W: Backend> Subject for BackendSubject<W> {
         Ok(())
     }
 
-    fn answer(&mut self, action: &str) -> Result<Told, Refusal> {
+    fn answer(&mut self, action: &str) -> Result<PlainReply, Refusal> {
         let action = self.action(action)?;
         self.session()?.answered(&action).map_err(refusal)
     }
 
-    fn property(&mut self, through: Option<&str>, of: &Of, name: &str) -> Result<Told, Refusal> {
+    fn property(
+        &mut self,
+        through: Option<&str>,
+        of: &Of,
+        name: &str,
+    ) -> Result<PlainReply, Refusal> {
         let session = self.session()?;
         session.property(through, of, name).map_err(refusal)
     }
 
-    fn control(&mut self, of: &Of, code: u32, input: &[u8]) -> Result<Told, Refusal> {
+    fn control(&mut self, of: &Of, code: u32, input: &[u8]) -> Result<PlainReply, Refusal> {
         let session = self.session()?;
         session.control(of, code, input.to_vec()).map_err(refusal)
     }
 
-    fn objects(&mut self, through: &str) -> Result<Told, Refusal> {
+    fn objects(&mut self, through: &str) -> Result<PlainReply, Refusal> {
         self.session()?.objects(through).map_err(refusal)
     }
 

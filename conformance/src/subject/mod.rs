@@ -17,7 +17,7 @@ use lab_backend::checkers::Checkers;
 
 pub use lab_backend::checkers::Violation;
 pub use lab_environment::Check;
-pub use lab_session::session::{Of, Told};
+pub use lab_session::session::{Of, PlainReply};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
@@ -127,7 +127,7 @@ pub trait Subject {
     ///
     /// # Errors
     /// A [`Refusal`] when this subject cannot; a refusal by the cluster is an `Ok` answer.
-    fn answer(&mut self, _action: &str) -> Result<Told, Refusal> {
+    fn answer(&mut self, _action: &str) -> Result<PlainReply, Refusal> {
         Err(cannot("show what an administrator is answered"))
     }
 
@@ -135,7 +135,12 @@ pub trait Subject {
     ///
     /// # Errors
     /// A [`Refusal`] when this subject cannot; a refusal by the cluster is an `Ok` answer.
-    fn property(&mut self, _through: Option<&str>, _of: &Of, _name: &str) -> Result<Told, Refusal> {
+    fn property(
+        &mut self,
+        _through: Option<&str>,
+        _of: &Of,
+        _name: &str,
+    ) -> Result<PlainReply, Refusal> {
         Err(cannot("read properties"))
     }
 
@@ -143,7 +148,7 @@ pub trait Subject {
     ///
     /// # Errors
     /// As [`Subject::property`].
-    fn setting(&mut self, of: &Of, name: &str) -> Result<Told, Refusal> {
+    fn setting(&mut self, of: &Of, name: &str) -> Result<PlainReply, Refusal> {
         self.property(None, of, name)
     }
 
@@ -151,7 +156,7 @@ pub trait Subject {
     ///
     /// # Errors
     /// A [`Refusal`] when this subject cannot; a refusal by the cluster is an `Ok` answer.
-    fn control(&mut self, _of: &Of, _code: u32, _input: &[u8]) -> Result<Told, Refusal> {
+    fn control(&mut self, _of: &Of, _code: u32, _input: &[u8]) -> Result<PlainReply, Refusal> {
         Err(cannot("send control codes"))
     }
 
@@ -159,7 +164,7 @@ pub trait Subject {
     ///
     /// # Errors
     /// A [`Refusal`] when this subject cannot; a refusal by the cluster is an `Ok` answer.
-    fn objects(&mut self, _through: &str) -> Result<Told, Refusal> {
+    fn objects(&mut self, _through: &str) -> Result<PlainReply, Refusal> {
         Err(cannot("list objects"))
     }
 

@@ -9,7 +9,7 @@ use super::Trial;
 use crate::case::Stop;
 use crate::evidence::{Evidence, Exact};
 use crate::measurement::Weight;
-use crate::subject::{Of, Told};
+use crate::subject::{Of, PlainReply};
 use crate::words::Worded;
 
 const ONLY_INFERRED: &str = "the cluster does not show what the title says, which is only inferred";
@@ -37,7 +37,7 @@ impl Trial<'_> {
         let answer = told.words();
         let text = format!("`{action}` is refused with {code}, and the answer is {answer}");
         match told {
-            Told::Refused(other, _) => self.check_or_differ(&text, other == code)?,
+            PlainReply::Refused(other, _) => self.check_or_differ(&text, other == code)?,
             _ => self.check(&text, false)?,
         }
         let what = format!("the answer to `{action}`");
@@ -51,7 +51,7 @@ impl Trial<'_> {
     /// Failed when it has another value, or none; on a real cluster not if the value is inferred.
     pub fn shows(&mut self, of: &Of, name: &str, expected: Exact<&str>) -> Result<(), Stop> {
         let told = self.property(None, of, name)?;
-        let value = Told::Value(expected.value.to_owned());
+        let value = PlainReply::Value(expected.value.to_owned());
         self.equal_to(name, told, expected.evidence.of(value))
     }
 
@@ -70,7 +70,7 @@ impl Trial<'_> {
     /// Failed when it has another value, or none.
     pub fn keeps(&mut self, of: &Of, name: &str, value: &str) -> Result<(), Stop> {
         let told = self.property(None, of, name)?;
-        self.equal(name, told, Told::Value(value.to_owned()))
+        self.equal(name, told, PlainReply::Value(value.to_owned()))
     }
 
     /// Asserts that an event was logged after the mark.

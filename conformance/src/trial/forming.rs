@@ -11,7 +11,7 @@ use crate::case::Stop;
 use crate::lab::Lab;
 use crate::observation::Observation;
 use crate::shape::Shape;
-use crate::subject::{Of, Told};
+use crate::subject::{Of, PlainReply};
 use crate::timeline::Timeline;
 
 /// How long a healthy lab may take to form; generous, because nothing is asserted about it.
@@ -120,14 +120,14 @@ impl Trial<'_> {
     pub fn setting(&mut self, of: &Of, name: &str) -> Result<Option<u32>, Stop> {
         match self.subject.setting(of, name)? {
             // PowerShell prints nothing for a property that an object lacks.
-            Told::Value(text) if text.trim().is_empty() => Ok(None),
-            Told::Value(text) => {
+            PlainReply::Value(text) if text.trim().is_empty() => Ok(None),
+            PlainReply::Value(text) => {
                 text.trim().parse().map(Some).map_err(|_| {
                     Stop::Inconclusive(format!("{name} is `{text}`, which is no number"))
                 })
             }
-            Told::Silence => Err(Stop::Inconclusive(format!("{name} could not be read"))),
-            Told::Refused(..) | Told::Done => Ok(None),
+            PlainReply::Silence => Err(Stop::Inconclusive(format!("{name} could not be read"))),
+            PlainReply::Refused(..) | PlainReply::Done => Ok(None),
         }
     }
 

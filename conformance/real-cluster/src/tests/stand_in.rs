@@ -1,7 +1,7 @@
 //! A simulated cluster in the place of a real one: tuned, with other error numbers, or with a
 //! defect that makes it report one value of a property and use another.
 
-use conformance::{Factory, Health, Of, Refusal, Shape, Shaped, Subject, Told};
+use conformance::{Factory, Health, Of, PlainReply, Refusal, Shape, Shaped, Subject};
 
 use super::tuned::draw::Setting;
 use super::*;
@@ -98,14 +98,14 @@ fn owners(seen: &Observation) -> Vec<Option<String>> {
 }
 
 impl Simulated {
-    fn set(&mut self, object: &str, name: &str, value: u32) -> Told {
+    fn set(&mut self, object: &str, name: &str, value: u32) -> PlainReply {
         let set = format!("{{ do: set, {object} property: {name}, value: {value} }}");
-        self.cluster.answer(&set).unwrap_or(Told::Silence)
+        self.cluster.answer(&set).unwrap_or(PlainReply::Silence)
     }
 
     fn number(&mut self, of: &Of, name: &str) -> Option<u32> {
         match self.cluster.property(None, of, name) {
-            Ok(Told::Value(text)) => text.parse().ok(),
+            Ok(PlainReply::Value(text)) => text.parse().ok(),
             _ => None,
         }
     }
@@ -132,7 +132,7 @@ impl Simulated {
             let object = (!it.object.is_empty()).then(|| format!("{}: {},", it.kind, it.object));
             if !is_overwritten(it.name) {
                 let told = self.set(&object.unwrap_or_default(), it.name, it.value);
-                assert_eq!(told, Told::Done, "{it:?}");
+                assert_eq!(told, PlainReply::Done, "{it:?}");
             }
         }
         Ok(())
@@ -223,23 +223,30 @@ impl Subject for Simulated {
         }
     }
 
-    fn answer(&mut self, action: &str) -> Result<Told, Refusal> {
+    fn answer(&mut self, action: &str) -> Result<PlainReply, Refusal> {
         let told = self.cluster.answer(action)?;
         let sets = |defect: Defect| action.contains(&format!("property: {},", defect.property));
-        if told == Told::Done && self.stand_in.defect.is_some_and(sets) {
+        if told == PlainReply::Done && self.stand_in.defect.is_some_and(sets) {
             self.shown.retain(|object, _| !action.contains(object));
             self.plant();
         }
         Ok(match told {
-            Told::Refused(code, why) => Told::Refused(code + self.stand_in.error_offset, why),
+            PlainReply::Refused(code, why) => {
+                PlainReply::Refused(code + self.stand_in.error_offset, why)
+            }
             other => other,
         })
     }
 
-    fn property(&mut self, through: Option<&str>, of: &Of, name: &str) -> Result<Told, Refusal> {
+    fn property(
+        &mut self,
+        through: Option<&str>,
+        of: &Of,
+        name: &str,
+    ) -> Result<PlainReply, Refusal> {
         let is_hidden = self.stand_in.defect.is_some_and(|it| it.property == name);
         match self.shown.get(&words(of)).filter(|_| is_hidden) {
-            Some(shown) => Ok(Told::Value(shown.to_string())),
+            Some(shown) => Ok(PlainReply::Value(shown.to_string())),
             None => self.cluster.property(through, of, name),
         }
     }

@@ -8,7 +8,7 @@ use crate::case::Stop;
 use crate::evidence::Evidence::{Documented, Inferred, Observed};
 use crate::evidence::Exact;
 use crate::lab::Lab;
-use crate::subject::Told;
+use crate::subject::PlainReply;
 use crate::trial::Trial;
 use crate::words::Worded;
 
@@ -26,7 +26,7 @@ pub(super) fn verify(trial: &mut Trial<'_>, row: &Row) -> Result<(), Stop> {
             told.words()
         );
         let absence = Documented.of(format!("the absence of {}", row.name));
-        return trial.check_exact(absence, &text, matches!(told, Told::Refused(..)));
+        return trial.check_exact(absence, &text, matches!(told, PlainReply::Refused(..)));
     }
     let safe = row.safe.filter(|_| is_real);
     let is_tried = |value: &&&str| safe.is_none_or(|it| it.contains(value));
@@ -43,7 +43,7 @@ pub(super) fn verify(trial: &mut Trial<'_>, row: &Row) -> Result<(), Stop> {
     }
     for value in row.refused.iter().filter(is_tried) {
         if row.is_range_disputed && is_real {
-            let is_refused = matches!(trial.answer(row.set(value))?, Told::Refused(..));
+            let is_refused = matches!(trial.answer(row.set(value))?, PlainReply::Refused(..));
             let range = Inferred.of(format!("the range of {}", row.name));
             trial.check_exact(
                 range,
@@ -58,7 +58,7 @@ pub(super) fn verify(trial: &mut Trial<'_>, row: &Row) -> Result<(), Stop> {
     }
     for value in row.taken.iter().filter(is_tried) {
         let told = trial.answer(row.set(value))?;
-        trial.equal(&format!("the answer to {value}"), told, Told::Done)?;
+        trial.equal(&format!("the answer to {value}"), told, PlainReply::Done)?;
         trial.keeps(&row.of(), row.name, value)?;
     }
     Ok(())
@@ -71,7 +71,7 @@ pub(super) fn verify(trial: &mut Trial<'_>, row: &Row) -> Result<(), Stop> {
 fn has_default(
     trial: &mut Trial<'_>,
     row: &Row,
-    told: Told,
+    told: PlainReply,
     is_only_read: bool,
 ) -> Result<(), Stop> {
     let name = row.name;
@@ -83,7 +83,9 @@ fn has_default(
         _ => expected_default(trial, row, &told),
     };
     let value: Option<u32> = match &told {
-        Told::Value(value) if trial.shape().is_some() && value != default => value.parse().ok(),
+        PlainReply::Value(value) if trial.shape().is_some() && value != default => {
+            value.parse().ok()
+        }
         _ => None,
     };
     let is_tuned = match row.owner {
@@ -98,7 +100,7 @@ fn has_default(
         trial.note(format!("{name} is {value}; its default is {default}"));
         return trial.requires("a property that has not been tuned", !is_only_read);
     }
-    let expected = evidence.of(Told::Value(default.to_owned()));
+    let expected = evidence.of(PlainReply::Value(default.to_owned()));
     trial.equal_to(&format!("the default of {name}"), told, expected)?;
     trial.claim();
     Ok(())
@@ -107,15 +109,19 @@ fn has_default(
 /// Returns the expected default: from 2022 on, the value captured on a real 2022 cluster, if any.
 /// No source settles the default for 2016 and 2019, so these releases may have the documented or
 /// the captured value.
-fn expected_default(trial: &mut Trial<'_>, row: &Row, told: &Told) -> Exact<&'static str> {
+fn expected_default(trial: &mut Trial<'_>, row: &Row, told: &PlainReply) -> Exact<&'static str> {
     let (generation, name) = (trial.generation(), row.name);
     let documented = (row.unset)(generation);
     match row.captured {
-        Some(captured) if generation == V2022 && *told != Told::Value(documented.to_owned()) => {
+        Some(captured)
+            if generation == V2022 && *told != PlainReply::Value(documented.to_owned()) =>
+        {
             Observed.of(captured)
         }
         Some(captured) if generation >= V2022 => Inferred.of(captured),
-        Some(captured) if generation >= V2016 && *told == Told::Value(captured.to_owned()) => {
+        Some(captured)
+            if generation >= V2016 && *told == PlainReply::Value(captured.to_owned()) =>
+        {
             trial.note(format!(
                 "{name} is {captured} as on 2022; documented is {documented}"
             ));

@@ -13,8 +13,8 @@ use std::time::Duration;
 
 use base::Generation;
 use conformance::{
-    Case, Check, Database, Factory, Health, Observation, Of, Protection, Refusal, Shape, Simulator,
-    Subject, Told, Verdict, Witness, all_cases, run_case,
+    Case, Check, Database, Factory, Health, Observation, Of, PlainReply, Protection, Refusal,
+    Shape, Simulator, Subject, Verdict, Witness, all_cases, run_case,
 };
 
 /// What is wrong.
@@ -82,31 +82,36 @@ impl Subject for Planted {
         self.inner.act(action)
     }
 
-    fn answer(&mut self, action: &str) -> Result<Told, Refusal> {
+    fn answer(&mut self, action: &str) -> Result<PlainReply, Refusal> {
         if self.is_deaf() {
-            return Ok(Told::Done);
+            return Ok(PlainReply::Done);
         }
         match (self.inner.answer(action)?, self.wrong) {
-            (Told::Refused(..), Wrong::SaysYes) => Ok(Told::Done),
+            (PlainReply::Refused(..), Wrong::SaysYes) => Ok(PlainReply::Done),
             (told, _) => Ok(told),
         }
     }
 
-    fn property(&mut self, through: Option<&str>, of: &Of, name: &str) -> Result<Told, Refusal> {
+    fn property(
+        &mut self,
+        through: Option<&str>,
+        of: &Of,
+        name: &str,
+    ) -> Result<PlainReply, Refusal> {
         match (self.inner.property(through, of, name)?, self.wrong) {
             (told, Wrong::Real(values)) => {
                 let shown = values.iter().find(|it| it.0 == name);
-                Ok(shown.map_or(told, |it| Told::Value(it.1.to_string())))
+                Ok(shown.map_or(told, |it| PlainReply::Value(it.1.to_string())))
             }
-            (Told::Value(value), Wrong::OtherValues) => Ok(Told::Value(value + "1")),
-            (Told::Refused(..), Wrong::SaysYes) => Ok(Told::Value("1".to_owned())),
+            (PlainReply::Value(value), Wrong::OtherValues) => Ok(PlainReply::Value(value + "1")),
+            (PlainReply::Refused(..), Wrong::SaysYes) => Ok(PlainReply::Value("1".to_owned())),
             (told, _) => Ok(told),
         }
     }
 
-    fn control(&mut self, of: &Of, code: u32, input: &[u8]) -> Result<Told, Refusal> {
+    fn control(&mut self, of: &Of, code: u32, input: &[u8]) -> Result<PlainReply, Refusal> {
         if self.is_deaf() {
-            return Ok(Told::Done);
+            return Ok(PlainReply::Done);
         }
         self.inner.control(of, code, input)
     }

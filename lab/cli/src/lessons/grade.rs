@@ -7,7 +7,7 @@ use anyhow::{Context, ensure};
 use clap::Args;
 use lab_file::Position;
 use lab_file::model::Lab;
-use lab_player::{Asking, Attempt, Pupil};
+use lab_player::{Attempt, PosedQuestion, Pupil};
 use lab_report::report::{Answered, Step, StepType};
 use page::course;
 use page::task::{self, Outcome};
@@ -315,7 +315,7 @@ impl<'a> Student<'a> {
 }
 
 impl Pupil for Student<'_> {
-    fn ask(&mut self, asking: &Asking<'_>) -> Option<String> {
+    fn ask(&mut self, asking: &PosedQuestion<'_>) -> Option<String> {
         self.open.push((asking.text.to_owned(), None));
         let (own, text) = (self.rows.len() + self.open.len(), folded(asking.text));
         let is_built_in = course::LESSONS.contains(&self.lab.text.as_str());
@@ -331,7 +331,7 @@ impl Pupil for Student<'_> {
         self.left.remove(place).given
     }
 
-    fn attempt(&mut self, asking: &Asking<'_>, question: Position) -> Option<Attempt> {
+    fn attempt(&mut self, asking: &PosedQuestion<'_>, question: Position) -> Option<Attempt> {
         let commands = self.ask(asking)?;
         let outcome = task::attempt(self.lab, self.seed, question, &commands);
         let is_done = outcome.as_ref().is_ok_and(|it| it.is_done);
@@ -339,7 +339,7 @@ impl Pupil for Student<'_> {
         Some(Attempt { commands, is_done })
     }
 
-    fn hear(&mut self, answered: &Answered, explain: Option<&str>) {
+    fn receive_grade(&mut self, answered: &Answered, explain: Option<&str>) {
         let (question, outcome) = self.open.pop().unwrap_or_default();
         let review = answered.undecided || matches!(outcome, Some(Err(_)));
         let why_not = outcome.and_then(|it| match it {

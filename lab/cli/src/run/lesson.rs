@@ -8,7 +8,7 @@ use std::io::{self, BufRead, IsTerminal};
 
 use lab_file::Position;
 use lab_file::model::{About, Lab, Step as LabStep, StepKind};
-use lab_player::{Asking, Attempt, Pupil};
+use lab_player::{Attempt, PosedQuestion, Pupil};
 use lab_report::report::{Answered, RunReport, Step};
 use page::task::{self, Outcome};
 
@@ -62,7 +62,7 @@ impl Reader {
         }
     }
 
-    fn put(&mut self, asking: &Asking<'_>) {
+    fn put(&mut self, asking: &PosedQuestion<'_>) {
         let mut text = String::from("\n");
         if let Some(step) = asking.step {
             let _ = writeln!(text, "{step}");
@@ -86,7 +86,7 @@ impl Reader {
     }
 
     /// Reads an answer, printing the hint whenever the input is `?`.
-    fn listen(&mut self, asking: &Asking<'_>) -> Option<String> {
+    fn listen(&mut self, asking: &PosedQuestion<'_>) -> Option<String> {
         loop {
             self.say("> ");
             let line = answer()?;
@@ -109,13 +109,13 @@ impl Reader {
 }
 
 impl Pupil for Reader {
-    fn ask(&mut self, asking: &Asking<'_>) -> Option<String> {
+    fn ask(&mut self, asking: &PosedQuestion<'_>) -> Option<String> {
         self.was_task = false;
         self.put(asking);
         self.listen(asking)
     }
 
-    fn attempt(&mut self, asking: &Asking<'_>, question: Position) -> Option<Attempt> {
+    fn attempt(&mut self, asking: &PosedQuestion<'_>, question: Position) -> Option<Attempt> {
         self.was_task = true;
         self.put(asking);
         self.say(COMMANDS_HINT);
@@ -137,7 +137,7 @@ impl Pupil for Reader {
         last
     }
 
-    fn hear(&mut self, answered: &Answered, explain: Option<&str>) {
+    fn receive_grade(&mut self, answered: &Answered, explain: Option<&str>) {
         let verdict = match answered.right {
             Some(true) if self.was_task => "Done. The lesson goes on with",
             _ if self.was_task => "Not done. One way is",

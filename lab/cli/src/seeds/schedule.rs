@@ -13,7 +13,7 @@ use base::Timestamp;
 use lab_backend::Backend;
 use lab_file::model::{Lab, RandomFaults, Step, StepKind};
 use lab_file::position::Position;
-use lab_session::session::Drawn;
+use lab_session::session::DrawnFault;
 
 /// The file name that reports show for generated steps; the line number is the fault's number.
 const FILE: &str = "schedule";
@@ -182,7 +182,7 @@ impl Drawer<'_> {
             let at = now(&self.session);
             let due = drawing.is_due(at);
             let drawn = due.then(|| self.session.draw_fault(random, &mut drawing));
-            let Some(Drawn {
+            let Some(DrawnFault {
                 fault: Ok(fault),
                 text,
                 ..

@@ -8,7 +8,7 @@ mod ticket;
 pub mod workload;
 
 pub use player::{
-    Asking, Attempt, Downtime, Expecting, History, Nobody, Played, Pupil, RoleOutage, Watcher,
-    ahead, picture, play_in, play_lesson, play_on, play_shown, play_watched, prepare,
+    Attempt, Downtime, Expecting, History, Nobody, Played, PosedQuestion, Pupil, RoleOutage,
+    Watcher, ahead, picture, play_in, play_lesson, play_on, play_shown, play_watched, prepare,
 };
 pub use ticket::OpenTicket;

@@ -54,7 +54,7 @@ use top::restype::Check;
 
 use crate::settling::{Reaction, Rest, Settling};
 use administer::Administrator;
-use fault::Made;
+use fault::Effect;
 use in_force::FaultsInForce;
 use mark::Marker;
 use parser::LabFile;
@@ -62,16 +62,16 @@ use select::{Draws, Picker};
 use tried::Attempts;
 
 pub use crate::unfit::Unfit;
-pub use ask::{Told, page_text};
+pub use ask::{PlainReply, page_text};
 pub use describe::Inquiry;
 pub use injection::Injection;
 pub use lookup::Of;
 pub use mark::Mark;
 pub use operation::is_disruptive;
-pub use random::{Drawing, Drawn};
+pub use random::{Drawing, DrawnFault};
 pub use select::{Cut, groups_of};
 pub(crate) use select::{Pick, picks_group};
-pub use tried::Tried;
+pub use tried::TriedOperation;
 
 /// A lab with its backend.
 ///
@@ -226,7 +226,7 @@ impl Session {
 
     /// Returns the attempted operations that the cluster has not finished.
     #[must_use]
-    pub fn tried(&self) -> &[Tried] {
+    pub fn tried(&self) -> &[TriedOperation] {
         &self.attempts.open
     }
 
@@ -345,7 +345,7 @@ impl Session {
         let effects =
             fault::translate(&mut self.picker(), &fault.kind, fault.heal_after.is_some())?;
         let mut injection = Injection::before(&fault.kind, &effects, &self.world);
-        let is_repair = effects.iter().any(Made::is_repair);
+        let is_repair = effects.iter().any(Effect::is_repair);
         self.faults
             .inject(&mut self.world, effects, fault.heal_after)?;
         if is_repair {
@@ -366,7 +366,11 @@ impl Session {
     }
 
     /// Draws the next fault, which begins now; `None` if nothing can be broken at the moment.
-    pub fn draw_fault(&mut self, random: &RandomFaults, drawing: &mut Drawing) -> Option<Drawn> {
+    pub fn draw_fault(
+        &mut self,
+        random: &RandomFaults,
+        drawing: &mut Drawing,
+    ) -> Option<DrawnFault> {
         drawing.draw(random, &self.file, &self.world, &mut self.draws.rng)
     }
 

@@ -10,7 +10,7 @@ use super::{Script, break_all, form, seconds};
 use crate::case::{Case, Mark, Stop};
 use crate::cases::{SINCE_2012, secs};
 use crate::observation::Observation;
-use crate::subject::{Of, Told};
+use crate::subject::{Of, PlainReply};
 use crate::trial::{NodeResult, Trial};
 
 /// A policy under which only LooksAlive can detect a failure, and Terminate and Online each have
@@ -84,7 +84,7 @@ pub(super) fn retries() -> Case {
 fn set_delay(trial: &mut Trial<'_>, scripts: &[Script]) -> Result<Duration, Stop> {
     for Script { role, path, .. } in scripts {
         let value = format!("property: RestartDelay, value: {}", DELAY.as_millis());
-        if let Told::Refused(..) =
+        if let PlainReply::Refused(..) =
             trial.answer(format!("{{ do: set, resource: {path}, {value} }}"))?
         {
             let millis =

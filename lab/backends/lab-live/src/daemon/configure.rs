@@ -5,7 +5,7 @@
 
 use base::code;
 use lab_session::Session;
-use lab_session::session::Told;
+use lab_session::session::PlainReply;
 use top::api::AdminCommand;
 
 use super::{Daemon, NotStarted, Startup};
@@ -56,9 +56,11 @@ impl Daemon {
             },
         };
         match session.ask(command).map_err(|why| why.to_string())? {
-            Told::Done | Told::Value(_) => Ok(()),
-            Told::Refused(_, why) => Err(format!("the cluster refuses the new {property}: {why}")),
-            Told::Silence => Err(format!("the cluster has not confirmed the new {property}")),
+            PlainReply::Done | PlainReply::Value(_) => Ok(()),
+            PlainReply::Refused(_, why) => {
+                Err(format!("the cluster refuses the new {property}: {why}"))
+            }
+            PlainReply::Silence => Err(format!("the cluster has not confirmed the new {property}")),
         }
     }
 }

@@ -10,7 +10,7 @@ use lab_session::{ClusterUnderTest, Session};
 
 use super::decision::Decision;
 use super::grading;
-use super::lesson::{Asking, Pupil, ahead, picture};
+use super::lesson::{PosedQuestion, Pupil, ahead, picture};
 use super::rows::Rows;
 use super::testbed::Testbed;
 use super::watch::Watch;
@@ -38,7 +38,7 @@ impl<'s> Asked<'s> {
         session: Option<&Session>,
         pupil: &mut dyn Pupil,
     ) -> Self {
-        let mut asking = Asking {
+        let mut asking = PosedQuestion {
             step: step.name.as_deref(),
             ahead: Vec::new(),
             text: &question.text,
@@ -145,13 +145,13 @@ impl<'s> Asked<'s> {
                     undecided: given.is_some(),
                     given,
                 };
-                pupil.hear(&unknown, Some(&why));
+                pupil.receive_grade(&unknown, Some(&why));
                 rows.decide(testbed, self.row, Decision::inconclusive(why));
             }
             Ok(answered) => {
                 rows.decide(testbed, self.row, Decision::PASSED);
                 rows.note_check(testbed, true);
-                pupil.hear(&answered, self.step.explain.as_deref());
+                pupil.receive_grade(&answered, self.step.explain.as_deref());
                 rows.steps[self.row].answer = Some(answered);
             }
         }

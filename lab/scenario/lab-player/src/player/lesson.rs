@@ -13,16 +13,16 @@ use super::rows::{action_text, own_text};
 /// The student who answers the questions while a lab is played.
 pub trait Pupil {
     /// Asks the question of the step that is about to run. Returns `None` for no answer.
-    fn ask(&mut self, asking: &Asking<'_>) -> Option<String>;
+    fn ask(&mut self, asking: &PosedQuestion<'_>) -> Option<String>;
 
     /// Asks the student to do a task; `_question` is its position in the lab file. The attempt gets
     /// a run of its own, so that it cannot disturb the lesson's cluster.
-    fn attempt(&mut self, _asking: &Asking<'_>, _question: Position) -> Option<Attempt> {
+    fn attempt(&mut self, _asking: &PosedQuestion<'_>, _question: Position) -> Option<Attempt> {
         None
     }
 
     /// Shows the right answer and the step's explanation, once the step is over.
-    fn hear(&mut self, answered: &Answered, explain: Option<&str>);
+    fn receive_grade(&mut self, answered: &Answered, explain: Option<&str>);
 }
 
 /// A student's attempt at a task.
@@ -39,16 +39,16 @@ pub struct Attempt {
 pub struct Nobody;
 
 impl Pupil for Nobody {
-    fn ask(&mut self, _asking: &Asking<'_>) -> Option<String> {
+    fn ask(&mut self, _asking: &PosedQuestion<'_>) -> Option<String> {
         None
     }
 
-    fn hear(&mut self, _answered: &Answered, _explain: Option<&str>) {}
+    fn receive_grade(&mut self, _answered: &Answered, _explain: Option<&str>) {}
 }
 
 /// A question, and what its step is about to do.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Asking<'q> {
+pub struct PosedQuestion<'q> {
     /// The name of the step.
     pub step: Option<&'q str>,
     /// The step's faults and actions in the lab file's syntax, without its expectations.

@@ -76,7 +76,7 @@ use testbed::{Testbed, timelines};
 pub use downtime::{Downtime, RoleOutage};
 pub use expecting::Expecting;
 pub use history::History;
-pub use lesson::{Asking, Attempt, Nobody, Pupil, ahead, picture};
+pub use lesson::{Attempt, Nobody, PosedQuestion, Pupil, ahead, picture};
 pub use summary::Played;
 pub(crate) use testbed::Bystander;
 

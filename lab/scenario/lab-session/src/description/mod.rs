@@ -30,7 +30,7 @@ pub use value::value_text;
 
 /// The members' descriptions of the cluster's objects.
 #[derive(Debug)]
-pub struct Told<'t> {
+pub struct Descriptions<'t> {
     /// The member that described all objects.
     pub by: NodeId,
     /// That member's description of all objects.
@@ -41,7 +41,7 @@ pub struct Told<'t> {
     pub others: Vec<&'t [Described]>,
 }
 
-impl<'t> Told<'t> {
+impl<'t> Descriptions<'t> {
     /// Returns all objects, each as described by its responsible member if possible.
     fn objects(&self) -> Vec<&'t Described> {
         let mut better = BTreeMap::new();
@@ -59,8 +59,12 @@ fn key(object: &Object) -> String {
 
 /// Builds the snapshot; `None` if the members did not describe the cluster object itself.
 #[must_use]
-pub fn snapshot(world: &dyn Backend, lab: &Lab, told: &Told<'_>) -> Option<Snapshot> {
-    let (all, plan) = (told.objects(), &world.plan);
+pub fn snapshot(
+    world: &dyn Backend,
+    lab: &Lab,
+    descriptions: &Descriptions<'_>,
+) -> Option<Snapshot> {
+    let (all, plan) = (descriptions.objects(), &world.plan);
     let mut groups = each(&all, |it| objects::group(world, it));
     let has_storage = world.functional_level().has(Feature::AvailableStorage);
     if has_storage && !groups.iter().any(|it| it.name == AVAILABLE_STORAGE) {
@@ -73,7 +77,7 @@ pub fn snapshot(world: &dyn Backend, lab: &Lab, told: &Told<'_>) -> Option<Snaps
         generation: world.functional_level().to_string(),
         up_ms: world.now().as_millis(),
         time_ms: world.wall_start().0 + world.now().as_millis(),
-        reported_by: plan.names.of_node(told.by),
+        reported_by: plan.names.of_node(descriptions.by),
         cluster: each(&all, |it| objects::cluster(world, it)).pop()?,
         nodes: each(&all, |it| objects::node(world, it)),
         groups,
@@ -83,7 +87,7 @@ pub fn snapshot(world: &dyn Backend, lab: &Lab, told: &Told<'_>) -> Option<Snaps
         types: each(&all, objects::kind),
         disks: storage::disks(world, &all),
         endpoints: storage::endpoints(lab, plan),
-        fault_domains: objects::fault_domains(plan, told.fault_domains),
+        fault_domains: objects::fault_domains(plan, descriptions.fault_domains),
         pools: products::pools(world),
         advice: Vec::new(),
     };

@@ -26,7 +26,7 @@ const MEMBER_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The reply to an administrator's request.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Told {
+pub enum PlainReply {
     /// The request succeeded, or was accepted if it takes time.
     Done,
     /// A value: a number in decimal, a text as it is, or several texts joined by commas.
@@ -43,7 +43,12 @@ impl Session {
     ///
     /// # Errors
     /// There is no such object, or no node can be asked.
-    pub fn property(&mut self, through: Option<&str>, of: &Of, name: &str) -> Result<Told, Unfit> {
+    pub fn property(
+        &mut self,
+        through: Option<&str>,
+        of: &Of,
+        name: &str,
+    ) -> Result<PlainReply, Unfit> {
         let object = self.object(of)?;
         let name = name.to_owned();
         let at = match through {
@@ -66,14 +71,14 @@ impl Session {
     ///
     /// # Errors
     /// The action's selector matches nothing at the moment, or no node can be asked.
-    pub fn answered(&mut self, action: &Action) -> Result<Told, Unfit> {
+    pub fn answered(&mut self, action: &Action) -> Result<PlainReply, Unfit> {
         let requests = self.act_once_heard(action)?;
-        let told: Vec<Told> = requests
+        let replies: Vec<PlainReply> = requests
             .into_iter()
             .map(|it| self.await_reply(it))
             .collect();
-        let refused = told.into_iter().find(|it| *it != Told::Done);
-        Ok(refused.unwrap_or(Told::Done))
+        let refused = replies.into_iter().find(|it| *it != PlainReply::Done);
+        Ok(refused.unwrap_or(PlainReply::Done))
     }
 
     /// Begins an action like [`Session::act`], but waits up to a minute for a member that accepts
@@ -100,7 +105,7 @@ impl Session {
     ///
     /// # Errors
     /// There is no such object, no node can be asked, or the object takes no control codes here.
-    pub fn control(&mut self, of: &Of, code: u32, input: Vec<u8>) -> Result<Told, Unfit> {
+    pub fn control(&mut self, of: &Of, code: u32, input: Vec<u8>) -> Result<PlainReply, Unfit> {
         let command = match self.object(of)? {
             Object::Cluster => AdminCommand::ControlCluster { code, input },
             Object::Resource { resource } => AdminCommand::ControlResource {
@@ -113,12 +118,12 @@ impl Session {
         };
         self.await_member();
         let request = self.request(command)?;
-        let told = self.await_reply(request);
+        let reply = self.await_reply(request);
         Ok(match self.answer(request) {
             Some(AdminReply::Data { bytes }) => {
-                Told::Value(value_text(&Value::Binary(bytes.clone())))
+                PlainReply::Value(value_text(&Value::Binary(bytes.clone())))
             }
-            _ => told,
+            _ => reply,
         })
     }
 
@@ -126,7 +131,7 @@ impl Session {
     ///
     /// # Errors
     /// There is no such node.
-    pub fn objects(&mut self, through: &str) -> Result<Told, Unfit> {
+    pub fn objects(&mut self, through: &str) -> Result<PlainReply, Unfit> {
         let at = self.node(through)?;
         let request = requests::ask(&mut self.world, at, AdminCommand::ListObjects);
         Ok(self.await_reply(request))
@@ -136,7 +141,7 @@ impl Session {
     ///
     /// # Errors
     /// No node can be asked.
-    pub fn ask(&mut self, command: AdminCommand) -> Result<Told, Unfit> {
+    pub fn ask(&mut self, command: AdminCommand) -> Result<PlainReply, Unfit> {
         self.await_member();
         let request = self.request(command)?;
         Ok(self.await_reply(request))
@@ -227,19 +232,21 @@ impl Session {
         Some(snapshot.hive.keys().iter().map(shown).collect())
     }
 
-    fn await_reply(&mut self, request: RequestId) -> Told {
+    fn await_reply(&mut self, request: RequestId) -> PlainReply {
         self.run_until(TIMEOUT, |session| session.answer(request).is_some());
         match self.answer(request) {
-            None => Told::Silence,
-            Some(AdminReply::Value { value }) => Told::Value(value_text(value)),
-            Some(AdminReply::Data { bytes }) => Told::Value(page_text(bytes)),
+            None => PlainReply::Silence,
+            Some(AdminReply::Value { value }) => PlainReply::Value(value_text(value)),
+            Some(AdminReply::Data { bytes }) => PlainReply::Value(page_text(bytes)),
             Some(AdminReply::Objects { entries }) => {
                 let line = |it: &Entry| format!("{}: {}", it.name, it.state);
                 let lines: Vec<String> = entries.iter().map(line).collect();
-                Told::Value(lines.join("\n"))
+                PlainReply::Value(lines.join("\n"))
             }
-            Some(AdminReply::Refused { code, reason, .. }) => Told::Refused(*code, reason.clone()),
-            Some(_) => Told::Done,
+            Some(AdminReply::Refused { code, reason, .. }) => {
+                PlainReply::Refused(*code, reason.clone())
+            }
+            Some(_) => PlainReply::Done,
         }
     }
 }

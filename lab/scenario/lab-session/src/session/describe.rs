@@ -8,7 +8,7 @@ use lab_backend::requests;
 use lab_file::model::Lab;
 use top::api::{AdminCommand, AdminReply};
 
-use crate::description::{self, Told};
+use crate::description::{self, Descriptions};
 use crate::unfit::Unfit;
 
 /// The describe requests to the members.
@@ -55,7 +55,7 @@ impl Inquiry {
         description::snapshot(
             world,
             lab,
-            &Told {
+            &Descriptions {
                 by: self.first,
                 all,
                 fault_domains,

@@ -22,7 +22,7 @@ use super::sides::{self, apart};
 use crate::unfit::Unfit;
 
 /// One backend action that a fault of the lab file translates to.
-pub(super) enum Made {
+pub(super) enum Effect {
     Fault(Fault),
     Rules(Vec<Rule>),
     /// Remove these network rules now, without waiting for the fault that added them to heal.
@@ -35,7 +35,7 @@ pub(super) enum Made {
     Nothing(Station, &'static str),
 }
 
-impl Made {
+impl Effect {
     pub(super) fn is_repair(&self) -> bool {
         matches!(
             self,
@@ -66,7 +66,7 @@ pub(super) fn translate(
     picker: &mut Picker<'_>,
     kind: &FaultKind,
     stays_off: bool,
-) -> Result<Vec<Made>, Unfit> {
+) -> Result<Vec<Effect>, Unfit> {
     let plan = &picker.world.plan;
     Ok(match kind {
         FaultKind::Node { nodes, fault } => node_faults(picker, nodes, *fault, stays_off)?,
@@ -83,7 +83,7 @@ pub(super) fn translate(
         } => {
             let networks = picker.networks(Some(networks))?.into_iter();
             let rule = |network| impair(Stations::ALL, Stations::ALL, network, impairment);
-            vec![Made::Rules(networks.map(rule).collect())]
+            vec![Effect::Rules(networks.map(rule).collect())]
         }
         FaultKind::Nic { nics, to } => {
             let how = match to {
@@ -95,7 +95,7 @@ pub(super) fn translate(
             vec![down_or_up(rules.collect(), *to)]
         }
         FaultKind::ImpairNic { nics, impairment } => {
-            vec![Made::Rules(impair_nics(picker, nics, impairment)?)]
+            vec![Effect::Rules(impair_nics(picker, nics, impairment)?)]
         }
         FaultKind::Link { ways, to } => {
             let cut = |from, to, network| Rule::Cut { from, to, network };
@@ -103,19 +103,19 @@ pub(super) fn translate(
         }
         FaultKind::ImpairLink { ways, impairment } => {
             let rule = |from, to, network| impair(from, to, network, impairment);
-            vec![Made::Rules(link_rules(picker, ways, rule)?)]
+            vec![Effect::Rules(link_rules(picker, ways, rule)?)]
         }
-        FaultKind::Partition(partition) => vec![Made::Rules(partition_rules(picker, partition)?)],
-        FaultKind::Lun { lun, fault } => vec![Made::Fault(lun_fault(picker, lun, fault)?)],
+        FaultKind::Partition(partition) => vec![Effect::Rules(partition_rules(picker, partition)?)],
+        FaultKind::Lun { lun, fault } => vec![Effect::Fault(lun_fault(picker, lun, fault)?)],
         FaultKind::Array { array, fault } => array_faults(plan, array, *fault)?,
-        FaultKind::PathDrop(ends) => vec![Made::Fault(path_drop(picker, ends)?)],
+        FaultKind::PathDrop(ends) => vec![Effect::Fault(path_drop(picker, ends)?)],
         FaultKind::Resource {
             group,
             resource,
             fault,
         } => {
             let resource = lookup::resource(plan, group, resource)?;
-            vec![Made::Fault(resource_fault(
+            vec![Effect::Fault(resource_fault(
                 plan, resource, *fault, stays_off,
             )?)]
         }
@@ -132,7 +132,7 @@ pub(super) fn translate(
             let faults = product_faults(picker, lookup::resource(plan, group, resource)?, fault)?;
             faults
                 .into_iter()
-                .map(|it| Made::Fault(Fault::Product(it)))
+                .map(|it| Effect::Fault(Fault::Product(it)))
                 .collect()
         }
         FaultKind::Drives {
@@ -145,17 +145,17 @@ pub(super) fn translate(
                 picker.victims(nodes)?.into_iter(),
             );
             let faults = nodes.map(|node| ProductFault::Drives(array, node, *count));
-            faults.map(|it| Made::Fault(Fault::Product(it))).collect()
+            faults.map(|it| Effect::Fault(Fault::Product(it))).collect()
         }
         FaultKind::Directory(fault) => {
-            vec![Made::Fault(Fault::Directory(directory(plan, fault)?))]
+            vec![Effect::Fault(Fault::Directory(directory(plan, fault)?))]
         }
         FaultKind::WitnessUnreachable { from, named } => {
             named
                 .iter()
                 .try_for_each(|name| check_is_witness(plan, name))?;
             let from = picker.victims(from)?.into_iter().collect();
-            vec![Made::Fault(Fault::WitnessUnreachable(from))]
+            vec![Effect::Fault(Fault::WitnessUnreachable(from))]
         }
     })
 }
@@ -307,14 +307,14 @@ fn call_faults(
     picker: &mut Picker<'_>,
     resource: ResourceId,
     fault: &CallFault,
-) -> Result<Vec<Made>, Unfit> {
+) -> Result<Vec<Effect>, Unfit> {
     let entry = fault.entry;
     let behaviour = Behaviour::of(fault.effect, entry);
     let nodes = match &fault.on {
         Some(selector) => picker.victims(selector)?.into_iter().map(Some).collect(),
         None => vec![None],
     };
-    let on = |node| Made::Fault(Fault::Resource(resource, behaviour, Scope { node, entry }));
+    let on = |node| Effect::Fault(Fault::Resource(resource, behaviour, Scope { node, entry }));
     Ok(nodes.into_iter().map(on).collect())
 }
 
@@ -331,10 +331,10 @@ fn disk_below(plan: &Plan, share: ResourceId) -> Result<DiskId, Unfit> {
     providers.iter().find_map(disk).ok_or_else(missing)
 }
 
-fn array_faults(plan: &Plan, name: &str, fault: ArrayFault) -> Result<Vec<Made>, Unfit> {
+fn array_faults(plan: &Plan, name: &str, fault: ArrayFault) -> Result<Vec<Effect>, Unfit> {
     let array = lookup::array(plan, name)?;
     let power = Fault::ArrayPower(array);
-    let made = match fault {
+    let effects = match fault {
         ArrayFault::Restart => vec![power],
         ArrayFault::PowerOff => {
             let gone = storage::Rule::PathDown {
@@ -352,7 +352,7 @@ fn array_faults(plan: &Plan, name: &str, fault: ArrayFault) -> Result<Vec<Made>,
                 .collect()
         }
     };
-    Ok(made.into_iter().map(Made::Fault).collect())
+    Ok(effects.into_iter().map(Effect::Fault).collect())
 }
 
 fn path_drop(picker: &mut Picker<'_>, ends: &model::PathEnds) -> Result<Fault, Unfit> {
@@ -369,10 +369,10 @@ fn path_drop(picker: &mut Picker<'_>, ends: &model::PathEnds) -> Result<Fault, U
     }))
 }
 
-fn down_or_up(rules: Vec<Rule>, to: UpDown) -> Made {
+fn down_or_up(rules: Vec<Rule>, to: UpDown) -> Effect {
     match to {
-        UpDown::Down => Made::Rules(rules),
-        UpDown::Up => Made::Lift(rules),
+        UpDown::Down => Effect::Rules(rules),
+        UpDown::Up => Effect::Lift(rules),
     }
 }
 
@@ -392,7 +392,7 @@ fn node_faults(
     nodes: &Selector,
     fault: NodeFault,
     stays_off: bool,
-) -> Result<Vec<Made>, Unfit> {
+) -> Result<Vec<Effect>, Unfit> {
     let fault = machine_fault(fault, stays_off);
     // With a random selector such as `any 1`, `power-on` means the nodes that this selector
     // picked last, which an earlier fault has switched off.
@@ -401,37 +401,37 @@ fn node_faults(
         picked => picked?,
     };
     let picked = picked.iter();
-    let mut made: Vec<Made> = picked
+    let mut effects: Vec<Effect> = picked
         .map(|it| node_fault(picker.world, it, fault))
         .collect();
-    if made.iter().any(|it| !matches!(it, Made::Nothing(..))) {
+    if effects.iter().any(|it| !matches!(it, Effect::Nothing(..))) {
         let names = &picker.world.plan.names;
         let is_named = |station: &Station| nodes.names(&names.of_machine(station.0.into()));
-        made.retain(|it| !matches!(it, Made::Nothing(station, _) if !is_named(station)));
+        effects.retain(|it| !matches!(it, Effect::Nothing(station, _) if !is_named(station)));
     }
     if let Selector::WholeSites(sites) = nodes {
-        made.extend(power_of_sites(&picker.file.lab, picker.world, sites, fault));
+        effects.extend(power_of_sites(&picker.file.lab, picker.world, sites, fault));
     }
-    Ok(made)
+    Ok(effects)
 }
 
-fn node_fault(world: &dyn Backend, station: Station, fault: Option<MachineFault>) -> Made {
+fn node_fault(world: &dyn Backend, station: Station, fault: Option<MachineFault>) -> Effect {
     use MachineFault::{ClockJumps, ClockRuns, Crash, Freeze, PowerOff, Reboot, ShutDown};
     let server = world.plan.members.get(usize::from(station.0));
     let is_of_machine = |it| matches!(it, PowerOff | ShutDown | Crash | Reboot | Freeze);
     let is_of_clock = |it| matches!(it, ClockJumps(_) | ClockRuns(_));
     match (server, fault) {
         (Some(_), Some(MachineFault::KillMonitors)) if world.inspect(station).hosts.is_empty() => {
-            Made::Nothing(station, "no resource host runs on it")
+            Effect::Nothing(station, "no resource host runs on it")
         }
-        (Some(server), None) => Made::PowerOn(server.id),
+        (Some(server), None) => Effect::PowerOn(server.id),
         (Some(server), Some(it))
             if server.spare.is_none() || is_of_machine(it) || is_of_clock(it) =>
         {
-            Made::Fault(Fault::Machine(server.id, it))
+            Effect::Fault(Fault::Machine(server.id, it))
         }
-        (None, _) if fault.is_none_or(is_of_machine) => Made::Other(station, fault),
-        _ => Made::Nothing(station, "it is not a node of the cluster"),
+        (None, _) if fault.is_none_or(is_of_machine) => Effect::Other(station, fault),
+        _ => Effect::Nothing(station, "it is not a node of the cluster"),
     }
 }
 
@@ -470,10 +470,10 @@ fn power_of_sites(
     world: &dyn Backend,
     sites: &[String],
     fault: Option<MachineFault>,
-) -> Vec<Made> {
+) -> Vec<Effect> {
     let switch = match fault {
-        Some(MachineFault::PowerOff) => Made::Rules,
-        None => Made::Lift,
+        Some(MachineFault::PowerOff) => Effect::Rules,
+        None => Effect::Lift,
         Some(_) => return Vec::new(),
     };
     let switch = |station| switch(vec![Rule::Off(Station::at(station))]);
@@ -486,26 +486,26 @@ fn power_of_sites(
         let mut own = plan.adapters().filter(|(at, _)| *at == station).peekable();
         own.peek().is_some() && own.all(|(_, network)| is_there(&plan.names.of_network(network)))
     };
-    let mut made = Vec::new();
+    let mut effects = Vec::new();
     for (station, machine) in plan.machines().enumerate() {
         let is_listed = lab.node(&machine.name).is_some_and(|it| !it.is_implied);
         if machine.site.is_none() && is_listed && is_only_there(station) {
-            made.push(node_fault(world, Station::at(station), fault));
+            effects.push(node_fault(world, Station::at(station), fault));
         }
     }
     for array in (0..plan.arrays.len()).filter(|it| is_only_there(plan.array_station(*it))) {
-        made.push(switch(plan.array_station(array)));
-        made.extend(fault.map(|_| Made::Fault(Fault::ArrayPower(array))));
+        effects.push(switch(plan.array_station(array)));
+        effects.extend(fault.map(|_| Effect::Fault(Fault::ArrayPower(array))));
     }
     for share in &plan.witness_shares {
         let host = lab.endpoint(&share.endpoint).map(|it| &it.host);
         if matches!(host, Some(EndpointHost::Address { network, via: None, .. })
                 if is_there(network))
         {
-            made.push(switch(share.station));
+            effects.push(switch(share.station));
         }
     }
-    made
+    effects
 }
 fn product_faults(
     picker: &mut Picker<'_>,

@@ -13,7 +13,7 @@ use lab_environment::net::{Rule, Station};
 use lab_environment::script::{Behaviour, Scope};
 use lab_environment::{Fault, FaultId, MachineFault};
 
-use super::fault::Made;
+use super::fault::Effect;
 
 /// The faults that have not been healed.
 #[derive(Clone, Debug, Default)]
@@ -36,7 +36,7 @@ impl FaultsInForce {
     pub(super) fn inject(
         &mut self,
         world: &mut dyn Backend,
-        effects: Vec<Made>,
+        effects: Vec<Effect>,
         heal_after: Option<Duration>,
     ) -> Result<(), Unable> {
         let id = faults::next_id(world);
@@ -54,15 +54,15 @@ impl FaultsInForce {
         &mut self,
         world: &mut dyn Backend,
         id: FaultId,
-        effect: Made,
+        effect: Effect,
     ) -> Result<(), Unable> {
         match effect {
-            Made::Fault(fault) => return faults::inject(world, id, fault),
-            Made::Rules(rules) => faults::add_network_rules(world, id, &rules),
-            Made::PowerOn(node) => faults::switch_on(world, node),
-            Made::Lift(rules) => faults::lift_network_rules(world, &rules),
-            Made::Other(station, fault) => self.break_other(world, id, station, fault),
-            Made::Nothing(..) => {}
+            Effect::Fault(fault) => return faults::inject(world, id, fault),
+            Effect::Rules(rules) => faults::add_network_rules(world, id, &rules),
+            Effect::PowerOn(node) => faults::switch_on(world, node),
+            Effect::Lift(rules) => faults::lift_network_rules(world, &rules),
+            Effect::Other(station, fault) => self.break_other(world, id, station, fault),
+            Effect::Nothing(..) => {}
         }
         Ok(())
     }

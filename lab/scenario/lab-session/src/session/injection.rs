@@ -17,20 +17,20 @@ use lab_environment::Fault;
 use lab_environment::script::{Behaviour, Scope};
 use lab_file::model::FaultKind;
 
-use super::fault::Made;
+use super::fault::Effect;
 
 /// The result for one target, with a description of its observed state.
 #[derive(Clone, Debug)]
-enum Finding {
+enum Impact {
     Hit(String),
     /// The target counts as hit once the backend's processes have confirmed the fault.
-    Told(String),
+    Unconfirmed(String),
     /// The target has not been hit so far, but may still be.
     Pending(String),
     Missed(String),
 }
 
-impl Finding {
+impl Impact {
     fn hit(observed: &str) -> Self {
         Self::Hit(observed.to_owned())
     }
@@ -43,7 +43,7 @@ impl Finding {
     /// says whether it is visible.
     fn shown(is_shown: bool, observed: &str) -> Self {
         match is_shown {
-            true => Self::Told(observed.to_owned()),
+            true => Self::Unconfirmed(observed.to_owned()),
             false => Self::missed("the fault does not show on it"),
         }
     }
@@ -53,7 +53,7 @@ impl Finding {
 #[derive(Clone, Debug)]
 enum Probe {
     /// The result is known beforehand, provided that the injection returns no error.
-    Known(Finding),
+    Known(Impact),
     Machine(machines::Probe),
     Network(networks::Probe),
     Storage(storage::Probe),
@@ -66,7 +66,7 @@ enum Probe {
 struct Target {
     name: String,
     probe: Probe,
-    finding: Finding,
+    impact: Impact,
 }
 
 impl Target {
@@ -74,7 +74,7 @@ impl Target {
         Self {
             name,
             probe,
-            finding: Finding::Pending(String::new()),
+            impact: Impact::Pending(String::new()),
         }
     }
 }
@@ -89,13 +89,13 @@ pub struct Injection {
 
 impl Injection {
     /// Records the targets and their state before the fault is injected.
-    pub(super) fn before(kind: &FaultKind, made: &[Made], world: &dyn Backend) -> Self {
-        let mut targets: Vec<Target> = made
+    pub(super) fn before(kind: &FaultKind, effects: &[Effect], world: &dyn Backend) -> Self {
+        let mut targets: Vec<Target> = effects
             .iter()
-            .flat_map(|it| of(it, made, kind, world))
+            .flat_map(|it| of(it, effects, kind, world))
             .collect();
         if targets.is_empty() {
-            let nothing = Finding::missed("the lab has nothing of the kind");
+            let nothing = Impact::missed("the lab has nothing of the kind");
             targets.push(Target::new("its target".to_owned(), Probe::Known(nothing)));
         }
 
@@ -108,10 +108,10 @@ impl Injection {
     /// Checks the undecided targets again.
     pub fn check(&mut self, world: &dyn Backend) {
         self.unconfirmed = world.unconfirmed();
-        for Target { probe, finding, .. } in &mut self.targets {
-            if let Finding::Pending(_) = finding {
-                *finding = match probe {
-                    Probe::Known(finding) => finding.clone(),
+        for Target { probe, impact, .. } in &mut self.targets {
+            if let Impact::Pending(_) = impact {
+                *impact = match probe {
+                    Probe::Known(impact) => impact.clone(),
                     Probe::Machine(probe) => probe.check(world),
                     Probe::Network(probe) => probe.check(world),
                     Probe::Storage(probe) => probe.check(world),
@@ -119,8 +119,8 @@ impl Injection {
                     Probe::Calls(probe) => probe.check(world),
                 };
             }
-            if let (Finding::Told(observed), None) = (&finding, &self.unconfirmed) {
-                *finding = Finding::hit(observed);
+            if let (Impact::Unconfirmed(observed), None) = (&impact, &self.unconfirmed) {
+                *impact = Impact::hit(observed);
             }
         }
     }
@@ -128,20 +128,20 @@ impl Injection {
     /// Returns whether every target is known to be hit or missed.
     #[must_use]
     pub fn is_decided(&self) -> bool {
-        let mut findings = self.targets.iter().map(|it| &it.finding);
-        findings.all(|it| matches!(it, Finding::Hit(_) | Finding::Missed(_)))
+        let mut impacts = self.targets.iter().map(|it| &it.impact);
+        impacts.all(|it| matches!(it, Impact::Hit(_) | Impact::Missed(_)))
     }
 
     /// Returns the targets for the report; an undecided one counts as not hit.
     #[must_use]
     pub fn targets(&self) -> Vec<FaultTarget> {
-        let target = |Target { name, finding, .. }: &Target| FaultTarget {
+        let target = |Target { name, impact, .. }: &Target| FaultTarget {
             name: name.clone(),
-            hit: matches!(finding, Finding::Hit(_)),
-            observed: match (finding, &self.unconfirmed) {
-                (Finding::Told(_), Some(who)) => format!("{who} has not confirmed the fault"),
-                (Finding::Hit(it) | Finding::Told(it), _)
-                | (Finding::Pending(it) | Finding::Missed(it), _) => it.clone(),
+            hit: matches!(impact, Impact::Hit(_)),
+            observed: match (impact, &self.unconfirmed) {
+                (Impact::Unconfirmed(_), Some(who)) => format!("{who} has not confirmed the fault"),
+                (Impact::Hit(it) | Impact::Unconfirmed(it), _)
+                | (Impact::Pending(it) | Impact::Missed(it), _) => it.clone(),
             },
         };
         self.targets.iter().map(target).collect()
@@ -151,53 +151,53 @@ impl Injection {
     #[must_use]
     pub fn misses(&self) -> Option<String> {
         let all = self.targets().into_iter().zip(&self.targets);
-        let missed = all.filter(|(_, target)| matches!(target.finding, Finding::Missed(_)));
+        let missed = all.filter(|(_, target)| matches!(target.impact, Impact::Missed(_)));
         FaultTarget::misses(&missed.map(|(target, _)| target).collect::<Vec<_>>())
     }
 }
 
-/// Returns each object that the backend action `made` should hit. `whole`
-/// has all backend actions that the lab file's fault translates to, including `made`.
-fn of(made: &Made, whole: &[Made], kind: &FaultKind, world: &dyn Backend) -> Vec<Target> {
+/// Returns each object that the backend action `effect` should hit. `whole`
+/// has all backend actions that the lab file's fault translates to, including `effect`.
+fn of(effect: &Effect, whole: &[Effect], kind: &FaultKind, world: &dyn Backend) -> Vec<Target> {
     let names = &world.plan.names;
-    let hit = |name, observed| vec![Target::new(name, Probe::Known(Finding::hit(observed)))];
-    match made {
-        Made::Fault(Fault::Machine(node, fault)) => {
+    let hit = |name, observed| vec![Target::new(name, Probe::Known(Impact::hit(observed)))];
+    match effect {
+        Effect::Fault(Fault::Machine(node, fault)) => {
             vec![machines::of((*node).into(), Some(*fault), world)]
         }
-        Made::PowerOn(node) => vec![machines::of((*node).into(), None, world)],
-        Made::Other(station, fault) => vec![machines::of(*station, *fault, world)],
-        Made::Nothing(station, why) => {
+        Effect::PowerOn(node) => vec![machines::of((*node).into(), None, world)],
+        Effect::Other(station, fault) => vec![machines::of(*station, *fault, world)],
+        Effect::Nothing(station, why) => {
             let name = names.of_machine(station.0.into());
-            vec![Target::new(name, Probe::Known(Finding::missed(why)))]
+            vec![Target::new(name, Probe::Known(Impact::missed(why)))]
         }
-        Made::Rules(rules) => networks::of(rules, true, kind, world),
-        Made::Lift(rules) => networks::of(rules, false, kind, world),
-        Made::Fault(Fault::Network(rule)) => networks::of(&[*rule], true, kind, world),
-        Made::Fault(Fault::Storage(rule)) => storage::of_rule(*rule, world),
-        Made::Fault(Fault::WitnessUnreachable(from)) => storage::of_witness(*from, world),
-        Made::Fault(Fault::Preempt(by, disk)) => {
+        Effect::Rules(rules) => networks::of(rules, true, kind, world),
+        Effect::Lift(rules) => networks::of(rules, false, kind, world),
+        Effect::Fault(Fault::Network(rule)) => networks::of(&[*rule], true, kind, world),
+        Effect::Fault(Fault::Storage(rule)) => storage::of_rule(*rule, world),
+        Effect::Fault(Fault::WitnessUnreachable(from)) => storage::of_witness(*from, world),
+        Effect::Fault(Fault::Preempt(by, disk)) => {
             vec![storage::of_reservation(*disk, Some(*by), world)]
         }
-        Made::Fault(Fault::ClearReservations(disk)) => {
+        Effect::Fault(Fault::ClearReservations(disk)) => {
             vec![storage::of_reservation(*disk, None, world)]
         }
-        Made::Fault(Fault::VolumeCorrupted(disk)) => vec![storage::of_dirty_bit(*disk, world)],
-        Made::Fault(Fault::RootCorrupted(disk)) => {
+        Effect::Fault(Fault::VolumeCorrupted(disk)) => vec![storage::of_dirty_bit(*disk, world)],
+        Effect::Fault(Fault::RootCorrupted(disk)) => {
             hit(names.of_disk(*disk), "its root directory is overwritten")
         }
-        Made::Fault(Fault::TableCorrupted(disk)) => {
+        Effect::Fault(Fault::TableCorrupted(disk)) => {
             hit(names.of_disk(*disk), "its partition table is overwritten")
         }
-        Made::Fault(Fault::ArrayPower(array)) => hit(
+        Effect::Fault(Fault::ArrayPower(array)) => hit(
             names.of_array(*array),
             "its target has lost its sessions and restarted",
         ),
-        Made::Fault(Fault::Resource(resource, behaviour, scope))
+        Effect::Fault(Fault::Resource(resource, behaviour, scope))
             if *scope != Scope::ALL || *behaviour == Behaviour::Flapping =>
         {
             let nodes = whole.iter().filter_map(|it| match it {
-                Made::Fault(Fault::Resource(.., scope)) => Some(scope.node),
+                Effect::Fault(Fault::Resource(.., scope)) => Some(scope.node),
                 _ => None,
             });
             vec![calls::of(
@@ -208,7 +208,7 @@ fn of(made: &Made, whole: &[Made], kind: &FaultKind, world: &dyn Backend) -> Vec
                 world,
             )]
         }
-        Made::Fault(
+        Effect::Fault(
             fault @ (Fault::Resource(resource, ..)
             | Fault::BreakOnce(resource)
             | Fault::HangOnce(resource)
@@ -216,7 +216,7 @@ fn of(made: &Made, whole: &[Made], kind: &FaultKind, world: &dyn Backend) -> Vec
             | Fault::Lost(resource, _)
             | Fault::FirstFileCorrupted(resource, _)),
         ) => vec![resources::of(*resource, *fault, world)],
-        Made::Fault(Fault::Directory(fault)) => vec![resources::of_directory(*fault, world)],
-        Made::Fault(Fault::Product(fault)) => vec![resources::of_product(*fault, world)],
+        Effect::Fault(Fault::Directory(fault)) => vec![resources::of_directory(*fault, world)],
+        Effect::Fault(Fault::Product(fault)) => vec![resources::of_product(*fault, world)],
     }
 }

@@ -18,7 +18,7 @@ use crate::random::{Generator, catalog};
 #[derive(Clone, Debug)]
 struct Planned {
     begins: Timestamp,
-    fault: Drawn,
+    fault: DrawnFault,
 }
 
 /// The interval at which a swizzle clogs (delays the traffic of) one node after another, and heals
@@ -50,7 +50,7 @@ pub struct Drawing {
 
 /// A fault that was drawn.
 #[derive(Clone, Debug)]
-pub struct Drawn {
+pub struct DrawnFault {
     /// The kind of the fault.
     pub what: RandomFault,
     /// The fault, or why this lab cannot have it.
@@ -112,7 +112,7 @@ impl Drawing {
         file: &LabFile,
         world: &dyn Backend,
         run_rng: &mut Rng,
-    ) -> Option<Drawn> {
+    ) -> Option<DrawnFault> {
         self.take_planned(world.now()).or_else(|| {
             let mut own_rng = self.rng.take();
             let rng = own_rng.as_mut().unwrap_or(run_rng);
@@ -130,12 +130,12 @@ impl Drawing {
         })
     }
 
-    fn take_planned(&mut self, now: Timestamp) -> Option<Drawn> {
+    fn take_planned(&mut self, now: Timestamp) -> Option<DrawnFault> {
         let due = self.planned.iter().position(|it| it.begins <= now)?;
         Some(self.planned.remove(due).fault)
     }
 
-    fn draw_new(&mut self, dice: &mut Dice<'_>, now: Timestamp) -> Option<Drawn> {
+    fn draw_new(&mut self, dice: &mut Dice<'_>, now: Timestamp) -> Option<DrawnFault> {
         self.next = now + span(dice.rng, dice.random.every);
         self.disturbed.retain(|_, until| *until > now);
         let lasts = span(dice.rng, dice.random.heals_after);
@@ -156,7 +156,12 @@ impl Drawing {
     }
 
     /// Clogs several nodes one after the other, and heals them in a different random order.
-    fn swizzle(&mut self, dice: &mut Dice<'_>, now: Timestamp, lasts: Duration) -> Option<Drawn> {
+    fn swizzle(
+        &mut self,
+        dice: &mut Dice<'_>,
+        now: Timestamp,
+        lasts: Duration,
+    ) -> Option<DrawnFault> {
         let mut nodes = Vec::new();
         while let Some(node) = dice.victim(&self.disturbed) {
             // Exclude the node from further picks; its real end time is set below.
@@ -240,7 +245,7 @@ impl Dice<'_> {
         what: RandomFault,
         victim: Option<NodeId>,
         lasts: Duration,
-    ) -> Option<Drawn> {
+    ) -> Option<DrawnFault> {
         let template = catalog::template(match what {
             RandomFault::SwizzleClog => RandomFault::Clog.label(),
             other => other.label(),
@@ -251,7 +256,7 @@ impl Dice<'_> {
             .fill(template)?;
         let text = format!("{{ {keys} }}");
         let fault = self.file.parse(self.plan, &text, Context::fault);
-        Some(Drawn { what, fault, text })
+        Some(DrawnFault { what, fault, text })
     }
 }
 

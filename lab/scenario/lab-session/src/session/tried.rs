@@ -7,7 +7,7 @@ use crate::operation::Underway;
 
 /// An attempted operation that has not ended.
 #[derive(Clone, Debug)]
-pub struct Tried {
+pub struct TriedOperation {
     /// Its first request to the cluster.
     pub request: RequestId,
     /// The remaining parts of the operation.
@@ -17,7 +17,7 @@ pub struct Tried {
     incarnation: u32,
 }
 
-impl Tried {
+impl TriedOperation {
     /// Returns whether the cluster service that was asked has ended without answering.
     fn is_lost(&self, world: &dyn Backend) -> bool {
         let unanswered = world.asked(self.request).filter(|it| it.reply.is_none());
@@ -31,7 +31,7 @@ impl Tried {
 /// The attempted operations that have neither ended nor been lost.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Attempts {
-    pub(super) open: Vec<Tried>,
+    pub(super) open: Vec<TriedOperation>,
 }
 
 impl Attempts {
@@ -39,7 +39,7 @@ impl Attempts {
     pub(super) fn follow(&mut self, underway: Underway, world: &dyn Backend) {
         if let Some(&request) = underway.requests().first() {
             let machine = world.asked(request).and_then(|it| world.machine(it.node));
-            self.open.push(Tried {
+            self.open.push(TriedOperation {
                 request,
                 underway,
                 incarnation: machine.map_or(0, |it| it.incarnation),

@@ -1,6 +1,6 @@
 //! Questions in a scenario.
 
-use lab_player::{Asking, Pupil, play_lesson};
+use lab_player::{PosedQuestion, Pupil, play_lesson};
 use lab_report::report::{Answered, Verdict};
 use sim::Options;
 
@@ -14,12 +14,12 @@ struct Scripted {
 }
 
 impl Pupil for Scripted {
-    fn ask(&mut self, asking: &Asking<'_>) -> Option<String> {
+    fn ask(&mut self, asking: &PosedQuestion<'_>) -> Option<String> {
         self.ahead.extend(asking.ahead.iter().cloned());
         self.says.pop().map(str::to_owned)
     }
 
-    fn hear(&mut self, answered: &Answered, _explain: Option<&str>) {
+    fn receive_grade(&mut self, answered: &Answered, _explain: Option<&str>) {
         assert_eq!(answered.given.is_some(), answered.right.is_some());
     }
 }

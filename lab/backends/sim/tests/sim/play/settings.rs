@@ -122,7 +122,7 @@ fn a_step_takes_its_value_as_the_key_does() {
 
 #[test]
 fn zero_and_the_largest_number_reach_the_cluster() {
-    use lab_session::session::{Of, Told};
+    use lab_session::session::{Of, PlainReply};
     let resource = Of::Resource("web".into(), "prog".into());
     for (mark, of, name, values) in [
         (
@@ -154,7 +154,7 @@ fn zero_and_the_largest_number_reach_the_cluster() {
             let mut session = sim::open(lab(&text), Options::new(1)).unwrap();
             session.run_until(std::time::Duration::from_secs(5), |_| false);
             let told = session.property(None, of, name).unwrap();
-            assert_eq!(told, Told::Value(value.to_string()), "{name}");
+            assert_eq!(told, PlainReply::Value(value.to_string()), "{name}");
         }
     }
 }

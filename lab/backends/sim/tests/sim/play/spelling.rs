@@ -46,7 +46,7 @@ pub(super) fn verdict(text: &str) -> Verdict {
 
 #[test]
 fn the_cluster_has_each_property_as_the_file_gives_it() {
-    use lab_session::session::{Of, Told};
+    use lab_session::session::{Of, PlainReply};
     let objects = [
         ("cluster", CLUSTER, Of::Cluster),
         ("node", NODE, Of::Node("n3".into())),
@@ -80,7 +80,7 @@ fn the_cluster_has_each_property_as_the_file_gives_it() {
             let mut session = sim::open(lab(&text(&[(mark, &entry)])), Options::new(1)).unwrap();
             session.run_until(std::time::Duration::from_secs(5), |_| false);
             let told = session.property(None, &of, name).unwrap();
-            assert_eq!(told, Told::Value(value.to_string()), "{entry}");
+            assert_eq!(told, PlainReply::Value(value.to_string()), "{entry}");
         }
     }
 }

@@ -7,7 +7,7 @@ use lab_backend::Backend;
 use lab_file::model::Action;
 use lab_report::report::Verdict;
 use lab_session::Session;
-use lab_session::session::{Of, Told};
+use lab_session::session::{Of, PlainReply};
 use sim::{Options, World};
 use top::api::{AdminCommand, AdminReply};
 use top::rcm::model::ResourceSettings;
@@ -69,7 +69,7 @@ fn act(session: &mut Session<World>, step: &str) {
 
 fn value(session: &mut Session<World>, of: &Of, name: &str) -> String {
     match session.property(None, of, name).unwrap() {
-        Told::Value(value) => value,
+        PlainReply::Value(value) => value,
         other => format!("{other:?}"),
     }
 }

@@ -3,7 +3,7 @@
 use std::fs;
 use std::time::Duration;
 
-use conformance::{BackendSubject, Of, Subject, Told};
+use conformance::{BackendSubject, Of, PlainReply, Subject};
 use lab_live::{Backend, Live, LiveOptions};
 use lab_plan::Plan;
 use lab_session::Session;
@@ -208,7 +208,7 @@ fn a_plug_in_reads_control_codes_and_its_output_is_the_answer() {
         (0x0220_0004, "resource-type-control"),
     ] {
         let told = subject.control(&archive, code, &[0xab]).unwrap();
-        assert_eq!(told, Told::Value("c0de".into()));
+        assert_eq!(told, PlainReply::Value("c0de".into()));
         reads(
             &bench,
             &format!(r#""entry":"{entry}","code":{code},"input":"ab""#),

@@ -11,7 +11,7 @@ use lab_backend::words::fault_text;
 use lab_environment::script::{Behaviour, Scope};
 use lab_environment::{Fault, FaultId};
 
-use super::{Finding, Target};
+use super::{Impact, Target};
 
 /// The margin after a poll interval has ended, within which the health check has surely been
 /// answered.
@@ -82,12 +82,12 @@ pub(super) fn of(
 }
 
 impl Probe {
-    pub(super) fn check(&mut self, world: &dyn Backend) -> Finding {
+    pub(super) fn check(&mut self, world: &dyn Backend) -> Impact {
         let Some(settings) = world.plan.model.resources.get(&self.resource) else {
-            return Finding::missed("it was deleted");
+            return Impact::missed("it was deleted");
         };
         if self.behaviour == Behaviour::FailingRestore && settings.checkpoints.is_empty() {
-            return Finding::missed("it has no checkpoints");
+            return Impact::missed("it has no checkpoints");
         }
         let entries = world.log.entries();
         let first = std::mem::replace(&mut self.read, entries.len());
@@ -106,9 +106,9 @@ impl Probe {
         }
         let fault = Fault::Resource(self.resource, self.behaviour, self.scope);
         match (self.is_called, is_healed) {
-            (true, _) => Finding::Told(fault_text(&fault, &world.plan.names)),
-            (false, true) => Finding::Missed(self.not_called()),
-            (false, false) => Finding::Pending(self.not_called()),
+            (true, _) => Impact::Unconfirmed(fault_text(&fault, &world.plan.names)),
+            (false, true) => Impact::Missed(self.not_called()),
+            (false, false) => Impact::Pending(self.not_called()),
         }
     }
 

@@ -4,7 +4,7 @@ use lab_backend::backend::{Backend, MachineSeen};
 use lab_environment::MachineFault;
 use lab_environment::net::Station;
 
-use super::{Finding, Target};
+use super::{Impact, Target};
 
 #[derive(Clone, Debug)]
 pub(super) struct Probe {
@@ -28,29 +28,27 @@ pub(super) fn of(station: Station, fault: Option<MachineFault>, world: &dyn Back
 }
 
 /// Returns the result if the state before the fault already determines it.
-fn known(fault: MachineFault, before: &MachineSeen) -> Option<Finding> {
+fn known(fault: MachineFault, before: &MachineSeen) -> Option<Impact> {
     use MachineFault as F;
     let (is_off, has_service) = (before.boot.is_none(), !before.services.is_empty());
     Some(match fault {
-        F::PowerOff | F::ShutDown if is_off => Finding::hit("it was off already"),
-        F::StopService if !has_service => Finding::hit("its cluster service was stopped already"),
-        F::DatabaseDamaged(_) => Finding::hit("the files of its cluster database are rewritten"),
-        F::ClockJumps(_) | F::ClockRuns(_) => Finding::hit("its clock is set"),
-        F::DiskFails => Finding::Told("its own disk refuses writes".to_owned()),
-        _ if is_off => Finding::missed("it has no power"),
+        F::PowerOff | F::ShutDown if is_off => Impact::hit("it was off already"),
+        F::StopService if !has_service => Impact::hit("its cluster service was stopped already"),
+        F::DatabaseDamaged(_) => Impact::hit("the files of its cluster database are rewritten"),
+        F::ClockJumps(_) | F::ClockRuns(_) => Impact::hit("its clock is set"),
+        F::DiskFails => Impact::Unconfirmed("its own disk refuses writes".to_owned()),
+        _ if is_off => Impact::missed("it has no power"),
         F::KillService | F::ServiceHangs if !has_service => {
-            Finding::missed("its cluster service does not run")
+            Impact::missed("its cluster service does not run")
         }
-        F::KillService | F::ServiceHangs if before.is_paused => Finding::missed("it is frozen"),
-        F::KillService | F::Freeze if before.is_hung => {
-            Finding::missed("its cluster service hangs")
-        }
+        F::KillService | F::ServiceHangs if before.is_paused => Impact::missed("it is frozen"),
+        F::KillService | F::Freeze if before.is_hung => Impact::missed("its cluster service hangs"),
         _ => return None,
     })
 }
 
 impl Probe {
-    pub(super) fn check(&self, world: &dyn Backend) -> Finding {
+    pub(super) fn check(&self, world: &dyn Backend) -> Impact {
         let (before, now) = (&self.before, world.inspect(self.station));
         let is_service_gone = before.services.is_disjoint(&now.services);
         let went_down = now.boot != before.boot && is_service_gone;
@@ -71,13 +69,13 @@ impl Probe {
                 "a resource host still runs",
             ),
             Some(MachineFault::ServiceHangs) => {
-                return Finding::shown(now.is_hung, "its cluster service hangs");
+                return Impact::shown(now.is_hung, "its cluster service hangs");
             }
             Some(_) => (went_down, "it is off", "it still runs"),
         };
         match is_hit {
-            true => Finding::hit(hit),
-            false => Finding::Pending(pending.to_owned()),
+            true => Impact::hit(hit),
+            false => Impact::Pending(pending.to_owned()),
         }
     }
 }

@@ -8,7 +8,7 @@ use lab_environment::net::{Networks, Rule, Station, Stations};
 use lab_file::model::{FaultKind, Selector, Sides};
 use middle::settings::NetworkRole;
 
-use super::{Finding, Target};
+use super::{Impact, Target};
 
 /// The most machines that the description of a result lists by name.
 const NAMES_MAX: usize = 8;
@@ -174,7 +174,7 @@ fn probe(draft: Draft, is_made: bool, world: &dyn Backend) -> super::Probe {
     let is_impaired = draft.rules.iter().any(is_impairment);
     if !draft.is_affected {
         let why = if is_impaired { NO_PACKETS } else { NO_LINK };
-        return super::Probe::Known(Finding::missed(why));
+        return super::Probe::Known(Impact::missed(why));
     }
     let state = match (is_made, is_impaired) {
         (false, _) => "up",
@@ -200,14 +200,14 @@ fn listed(stations: Stations, world: &dyn Backend) -> String {
 }
 
 impl Probe {
-    pub(super) fn check(&self, world: &dyn Backend) -> Finding {
+    pub(super) fn check(&self, world: &dyn Backend) -> Impact {
         let (networks, mut rules) = (&world.networks, self.rules.iter().copied());
         match self.is_made {
-            true => Finding::shown(rules.all(|it| shows(it, networks)), &self.observed),
+            true => Impact::shown(rules.all(|it| shows(it, networks)), &self.observed),
             false if rules.any(|it| stays(it, networks)) => {
-                Finding::missed("another fault keeps it down; end that with `for` or `do: heal`")
+                Impact::missed("another fault keeps it down; end that with `for` or `do: heal`")
             }
-            false => Finding::Told(self.observed.clone()),
+            false => Impact::Unconfirmed(self.observed.clone()),
         }
     }
 }

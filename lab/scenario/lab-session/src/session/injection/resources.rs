@@ -12,7 +12,7 @@ use lab_environment::script::{Behaviour, Scope};
 use top::rcm::ResourceParameters;
 
 use super::storage::reaches_witness;
-use super::{Finding, Target};
+use super::{Impact, Target};
 
 #[derive(Clone, Debug)]
 pub(super) struct Probe {
@@ -33,10 +33,10 @@ pub(super) fn of(resource: ResourceId, fault: Fault, world: &dyn Backend) -> Tar
 }
 
 impl Probe {
-    pub(super) fn check(&self, world: &dyn Backend) -> Finding {
+    pub(super) fn check(&self, world: &dyn Backend) -> Impact {
         let (resource, plan) = (self.resource, &world.plan);
         let Some(settings) = plan.model.resources.get(&resource) else {
-            return Finding::missed("it was deleted");
+            return Impact::missed("it was deleted");
         };
         // Disks and witnesses have no resource host, so their faults show as storage that cannot be
         // reached.
@@ -50,8 +50,8 @@ impl Probe {
         let is_unserved = plan.all().iter().all(|it| serves(it) == Some(false));
         let places = plan.names.of_nodes(self.ran_on);
         match self.fault {
-            Fault::FirstFileCorrupted(..) => Finding::hit("its first file is overwritten"),
-            Fault::Resource(_, behaviour, scope) => Finding::shown(
+            Fault::FirstFileCorrupted(..) => Impact::hit("its first file is overwritten"),
+            Fault::Resource(_, behaviour, scope) => Impact::shown(
                 is_unserved || world.scripts.has(resource, behaviour, scope),
                 &match (behaviour, scope) {
                     (Behaviour::BROKEN | Behaviour::Hung, Scope::ALL) => {
@@ -60,12 +60,12 @@ impl Probe {
                     _ => fault_text(&self.fault, &plan.names),
                 },
             ),
-            Fault::HangOnce(_) if is_unserved => Finding::hit("its I/O gets no answer"),
+            Fault::HangOnce(_) if is_unserved => Impact::hit("its I/O gets no answer"),
             Fault::HangOnce(_) if world.is_open(resource) => {
-                Finding::hit("its entry points do not return")
+                Impact::hit("its entry points do not return")
             }
-            _ if self.ran_on.is_empty() => Finding::missed("it does not run on any node"),
-            Fault::ShareRemoved(_) => Finding::shown(
+            _ if self.ran_on.is_empty() => Impact::missed("it does not run on any node"),
+            Fault::ShareRemoved(_) => Impact::shown(
                 world.outside.share_flags(resource).is_none(),
                 &format!("its share is gone on {places}"),
             ),
@@ -73,7 +73,7 @@ impl Probe {
                 let seen = Observer::of(world).resource(resource);
                 let works = |it| seen.on.get(&it) == Some(&ResourceState::Online);
                 let observed = format!("it does not work on {places}");
-                Finding::shown(!self.ran_on.iter().any(works), &observed)
+                Impact::shown(!self.ran_on.iter().any(works), &observed)
             }
         }
     }
@@ -145,7 +145,7 @@ pub(super) fn of_product(fault: ProductFault, world: &dyn Backend) -> Target {
 
 fn modelled(exists: bool, fault: &Fault, lack: &str, world: &dyn Backend) -> super::Probe {
     super::Probe::Known(match exists {
-        true => Finding::Hit(lab_backend::words::fault_text(fault, &world.plan.names)),
-        false => Finding::missed(lack),
+        true => Impact::Hit(lab_backend::words::fault_text(fault, &world.plan.names)),
+        false => Impact::missed(lack),
     })
 }

@@ -6,7 +6,7 @@ use lab_environment::storage::Rule;
 use lab_environment::volumes::corruption_of;
 use middle::settings::Witness;
 
-use super::{Finding, Target};
+use super::{Impact, Target};
 
 #[derive(Clone, Debug)]
 pub(super) enum Probe {
@@ -63,10 +63,10 @@ pub(super) fn of_witness(from: NodeSet, world: &dyn Backend) -> Vec<Target> {
 /// reservation. If `by` is `None`, the fault clears the reservation.
 pub(super) fn of_reservation(disk: DiskId, by: Option<NodeId>, world: &dyn Backend) -> Target {
     let probe = match world.holder(disk) {
-        None => super::Probe::Known(Finding::missed("no node holds its reservation")),
+        None => super::Probe::Known(Impact::missed("no node holds its reservation")),
         // The SCSI target tells initiators apart, not nodes, so another initiator on the holder's
         // own node can preempt the reservation.
-        Some(holder) if Some(holder) == by => super::Probe::Known(Finding::hit(
+        Some(holder) if Some(holder) == by => super::Probe::Known(Impact::hit(
             "another initiator on its holder has preempted the reservation",
         )),
         Some(holder) => super::Probe::Storage(Probe::Reservation(disk, holder)),
@@ -89,27 +89,27 @@ pub(super) fn reaches_witness(node: NodeId, world: &dyn Backend) -> Option<bool>
 }
 
 impl Probe {
-    pub(super) fn check(&self, world: &dyn Backend) -> Finding {
+    pub(super) fn check(&self, world: &dyn Backend) -> Impact {
         match *self {
             Self::Unit(disk, rule) => unit(disk, rule, world),
             Self::Path(node, array, portal) => {
                 let open = world.disk_paths.open_portal(node, array, &world.networks);
                 match (open, portal) {
                     (Some(open), Some(portal)) if open != portal => {
-                        Finding::Told(format!("the path leads through portal {open}"))
+                        Impact::Unconfirmed(format!("the path leads through portal {open}"))
                     }
-                    _ => Finding::shown(open.is_none(), "there is no path"),
+                    _ => Impact::shown(open.is_none(), "there is no path"),
                 }
             }
             Self::Witness(node) => match reaches_witness(node, world) {
-                None => Finding::missed("the cluster has no witness"),
-                Some(reaches) => Finding::shown(!reaches, "there is no path"),
+                None => Impact::missed("the cluster has no witness"),
+                Some(reaches) => Impact::shown(!reaches, "there is no path"),
             },
             Self::Reservation(disk, holder) => {
                 let name = world.plan.names.of_node(holder);
                 match world.holder(disk) == Some(holder) {
-                    true => Finding::Pending(format!("{name} still holds its reservation")),
-                    false => Finding::Hit(format!("{name} has lost its reservation")),
+                    true => Impact::Pending(format!("{name} still holds its reservation")),
+                    false => Impact::Hit(format!("{name} has lost its reservation")),
                 }
             }
             Self::DirtyBit(disk) => {
@@ -119,26 +119,26 @@ impl Probe {
                     .iter()
                     .all(|it| read(it.offset, it.bytes.len()).as_ref() == Some(&it.bytes));
                 match pieces.is_empty() {
-                    true => Finding::missed("it has no volume with a dirty bit"),
-                    false => Finding::shown(is_written, "its dirty bit is set"),
+                    true => Impact::missed("it has no volume with a dirty bit"),
+                    false => Impact::shown(is_written, "its dirty bit is set"),
                 }
             }
         }
     }
 }
 
-fn unit(disk: DiskId, rule: Rule, world: &dyn Backend) -> Finding {
+fn unit(disk: DiskId, rule: Rule, world: &dyn Backend) -> Impact {
     let has_rule = world.disk_paths.has(rule);
     let is_served = |nodes: NodeSet| nodes.iter().any(|it| world.serves(it, disk));
     let unit = world.plan.disks.iter().find(|it| it.id == disk);
     let is_beyond = |block: u32| unit.is_none_or(|it| it.blocks <= block.into());
     match rule {
-        Rule::Slow(..) => Finding::shown(has_rule, "it answers late"),
-        Rule::BadBlocks(_, first, _) if is_beyond(first) => Finding::missed("it has no such block"),
-        Rule::BadBlocks(..) => Finding::shown(has_rule, "its blocks fail"),
-        Rule::Tearing(_) => Finding::shown(has_rule, "a power loss would tear its writes"),
-        Rule::Full(_) => Finding::shown(has_rule, "it has no room"),
-        Rule::UnitUnreachable(_, from) => Finding::shown(!is_served(from), "there is no path"),
-        _ => Finding::shown(!is_served(world.plan.all()), "it serves no node"),
+        Rule::Slow(..) => Impact::shown(has_rule, "it answers late"),
+        Rule::BadBlocks(_, first, _) if is_beyond(first) => Impact::missed("it has no such block"),
+        Rule::BadBlocks(..) => Impact::shown(has_rule, "its blocks fail"),
+        Rule::Tearing(_) => Impact::shown(has_rule, "a power loss would tear its writes"),
+        Rule::Full(_) => Impact::shown(has_rule, "it has no room"),
+        Rule::UnitUnreachable(_, from) => Impact::shown(!is_served(from), "there is no path"),
+        _ => Impact::shown(!is_served(world.plan.all()), "it serves no node"),
     }
 }
