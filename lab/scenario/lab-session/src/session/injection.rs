@@ -156,8 +156,7 @@ impl Injection {
     }
 }
 
-/// Returns each object that the backend action `effect` should hit. `whole`
-/// has all backend actions that the lab file's fault translates to, including `effect`.
+/// Returns the objects that an effect should hit. `whole` has all effects of its fault.
 fn of(effect: &Effect, whole: &[Effect], kind: &FaultKind, world: &dyn Backend) -> Vec<Target> {
     let names = &world.plan.names;
     let hit = |name, observed| vec![Target::new(name, Probe::Known(Impact::hit(observed)))];

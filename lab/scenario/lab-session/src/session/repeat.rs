@@ -11,7 +11,6 @@ use lab_plan::Names;
 use super::select::{Cut, Draw, Draws};
 
 /// Returns the faults that repeat the one that was injected last.
-
 pub(super) fn as_injected(draws: &Draws, names: &Names, fault: &Fault) -> Vec<Fault> {
     let mut kind = fault.kind.clone();
     match &mut kind {
