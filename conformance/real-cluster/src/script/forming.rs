@@ -109,7 +109,8 @@ fn is_plain(lab: &Lab) -> Result<(), Refusal> {
             "an unused network",
         ),
         (
-            quorum.dynamic.is_none() && quorum.dynamic_witness.is_some(),
+            lab.cluster.properties.number("DynamicQuorum").is_none()
+                && quorum.dynamic_witness.is_some(),
             "a witness of fixed vote",
         ),
     ];

@@ -2,11 +2,10 @@
 
 use conformance::Refusal;
 use lab_file::model::{
-    Checkpoints, ColdStart, Failback, Group, OnFailure, Priority, Resource, ResourceKind,
-    ResourcePolicy,
+    Checkpoints, ColdStart, CommonProperties, Failback, Group, Priority, Resource, ResourceKind,
 };
 
-use super::{Operations, Script, millis, setting, settings};
+use super::{Operations, Script, setting, settings};
 use crate::operation::{Member, Object, Own, RemoteOperation};
 use crate::{spare, unfit};
 
@@ -57,7 +56,7 @@ impl Script {
             resource.properties.is_empty() && resource.checkpoints == Checkpoints::default();
         let is = |name| matches!(&resource.kind, ResourceKind::Hosted(it) if it.type_name == name);
         let own = Own::resource(group, &resource.name);
-        let policy = resource_policy(&Object::Resource(own.clone()), &resource.policy);
+        let policy = by_name(&Object::Resource(own.clone()), &resource.common_properties);
         if group == spare::ROLE {
             return Ok([self.add_spare(resource)?, policy].concat());
         }
@@ -104,14 +103,8 @@ fn group_policy(of: &Object, group: &Group) -> Vec<RemoteOperation> {
         Failback::Window { from_hour, to_hour } => (Some(from_hour.into()), Some(to_hour.into())),
         Failback::Never | Failback::Immediate => (None, None),
     };
-    let values = [
-        ("Priority", priority),
-        ("ColdStartSetting", cold_start),
-        ("FailoverThreshold", group.failover.limit.map(u128::from)),
-        (
-            "FailoverPeriod",
-            millis(group.failover.within).map(|it| it / 3_600_000),
-        ),
+    let starting = [("Priority", priority), ("ColdStartSetting", cold_start)];
+    let moving = [
         (
             "AutoFailbackType",
             (group.failback != Failback::Never).then_some(1),
@@ -120,30 +113,18 @@ fn group_policy(of: &Object, group: &Group) -> Vec<RemoteOperation> {
         ("FailbackWindowEnd", to),
         ("LockedFromMoving", group.locked.then_some(1)),
     ];
-    settings(of, values)
+    [
+        settings(of, starting),
+        by_name(of, &group.properties),
+        settings(of, moving),
+    ]
+    .concat()
 }
 
-fn resource_policy(of: &Object, policy: &ResourcePolicy) -> Vec<RemoteOperation> {
-    let restart = &policy.restart;
-    let action = restart.on_failure.map(|it| match it {
-        OnFailure::DoNothing => 0,
-        OnFailure::Restart => 1,
-        OnFailure::RestartThenFailover => 2,
-    });
-    let retry = restart
-        .retry_after
-        .map(|it| millis(it).unwrap_or(u32::MAX.into()));
-    let values = [
-        ("RestartAction", action),
-        ("RestartThreshold", restart.limit.map(u128::from)),
-        ("RestartPeriod", millis(restart.within)),
-        ("RestartDelay", millis(restart.delay)),
-        ("RetryPeriodOnFailure", retry),
-        ("LooksAlivePollInterval", millis(policy.poll.looks_alive)),
-        ("IsAlivePollInterval", millis(policy.poll.is_alive)),
-        ("PendingTimeout", millis(policy.pending)),
-        ("DeadlockTimeout", millis(policy.deadlock)),
-        ("SeparateMonitor", policy.separate_monitor.map(u128::from)),
-    ];
-    settings(of, values)
+fn by_name(of: &Object, properties: &CommonProperties) -> Vec<RemoteOperation> {
+    properties
+        .0
+        .iter()
+        .map(|it| setting(of, it.name, it.number))
+        .collect()
 }

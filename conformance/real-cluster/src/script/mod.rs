@@ -164,21 +164,14 @@ fn known(seen: &Observation) -> Vec<(String, Vec<String>)> {
 }
 
 /// Returns operations that set those properties that have a value.
-fn settings<const N: usize>(
-    of: &Object,
-    values: [(&str, Option<u128>); N],
-) -> Vec<RemoteOperation> {
-    let set = |(name, value): (&str, Option<u128>)| Some(setting(of, name, value?));
+fn settings<const N: usize>(of: &Object, values: [(&str, Option<u32>); N]) -> Vec<RemoteOperation> {
+    let set = |(name, value): (&str, Option<u32>)| Some(setting(of, name, value?));
     values.into_iter().filter_map(set).collect()
 }
 
 fn setting(of: &Object, name: &str, value: impl ToString) -> RemoteOperation {
     let (of, name) = (of.clone(), name.to_owned());
     RemoteOperation::Set(Property { of, name }, value.to_string())
-}
-
-fn millis(time: Option<Duration>) -> Option<u128> {
-    time.map(|it| it.as_millis())
 }
 
 fn of_networks() -> Refusal {

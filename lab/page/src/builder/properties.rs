@@ -196,7 +196,7 @@ fn keys_of(kind: Kind, property: &str) -> Vec<&'static str> {
         (Kind::Role, name) => (GROUP, name),
     };
     let row = table.of(name).take(1);
-    row.flat_map(|(_, key, ..)| key.split('.')).collect()
+    row.flat_map(|it| it.key.split('.')).collect()
 }
 
 #[cfg(test)]

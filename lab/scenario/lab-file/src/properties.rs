@@ -2,6 +2,9 @@
 //!
 //! Lab files accept both the property's name and the key. `looksalive import` and the web page's
 //! cluster builder write the key. The keys of private properties are in [`base::restype`].
+//!
+//! The row of a property of the cluster, a group or a resource is all that its key needs: the value
+//! is validated against [`base::property`], and held by name in [`crate::model::CommonProperties`].
 
 use std::time::Duration;
 
@@ -38,8 +41,8 @@ impl Unit {
                 .then(|| span_text(Duration::from_millis(number * millis))),
             Self::Labels(labels) => labels
                 .iter()
-                .find(|it| u64::from(it.0) == number)
-                .map(|it| it.1.to_owned()),
+                .find(|(labelled, _)| u64::from(*labelled) == number)
+                .map(|(_, label)| (*label).to_owned()),
             Self::Names => None,
         }
     }
@@ -49,9 +52,10 @@ impl Unit {
         let Self::Labels(labels) = self else {
             return None;
         };
-        let word = VALUES.find(word, &Vec::from_iter(labels.iter().map(|it| it.1)))?;
-        let found = labels.iter().find(|it| it.1 == word);
-        found.map(|it| it.0.into())
+        let words = Vec::from_iter(labels.iter().map(|(_, label)| *label));
+        let word = VALUES.find(word, &words)?;
+        let (number, _) = labels.iter().find(|(_, label)| *label == word)?;
+        Some((*number).into())
     }
 
     /// Converts a duration to the property's unit; `None` if it is not a whole multiple. Fractions
@@ -80,15 +84,49 @@ pub(crate) fn number(text: &str) -> Option<u64> {
 /// Reads the value of a numeric property in any form that its key takes.
 pub(crate) fn value_of(owner: Owner, property: &Property, text: &str) -> Option<u64> {
     let is_flag = matches!(property.form, Form::Dword { max: 1, .. });
-    let units = Table::of_owner(owner).of(property.name).map(|it| it.2);
+    let units = Table::of_owner(owner).of(property.name).map(|it| it.unit);
     let quoted = false;
     let time = Period::read(&Scalar { text, quoted }).ok();
     let read = |unit: Unit| unit.labelled(text).or_else(|| unit.count_in(time?.0));
     number(text).or_else(|| units.chain(is_flag.then_some(BOOLEAN)).find_map(read))
 }
 
-/// A property, the path of its key with dots between the parts, and its unit.
-pub type Row = (&'static str, &'static str, Unit);
+/// A property and its key.
+#[derive(Debug, Clone, Copy)]
+pub struct Row {
+    /// The name of the property.
+    pub name: &'static str,
+    /// The path of its key, with dots between the parts.
+    pub key: &'static str,
+    /// The unit of the key's value.
+    pub unit: Unit,
+    /// Whether the model holds the value in a field of its own, and not by name.
+    pub(crate) has_field: bool,
+    /// Whether the key is checked where it is resolved, and not against [`base::property`].
+    pub(crate) has_own_check: bool,
+}
+
+const fn row(name: &'static str, key: &'static str, unit: Unit) -> Row {
+    Row {
+        name,
+        key,
+        unit,
+        has_field: false,
+        has_own_check: false,
+    }
+}
+
+impl Row {
+    const fn in_field(mut self) -> Self {
+        self.has_field = true;
+        self
+    }
+
+    const fn own_check(mut self) -> Self {
+        self.has_own_check = true;
+        self
+    }
+}
 
 /// The properties of one kind of object.
 #[derive(Debug, Clone, Copy)]
@@ -128,7 +166,7 @@ impl Table {
     /// Returns the rows of one property. The name is case-insensitive.
     pub fn of<'n>(&self, name: &'n str) -> impl Iterator<Item = &'static Row> + use<'n> {
         self.rows()
-            .filter(move |it| it.0.eq_ignore_ascii_case(name))
+            .filter(move |it| it.name.eq_ignore_ascii_case(name))
     }
 }
 
@@ -140,45 +178,48 @@ const BOOLEAN: Unit = Unit::Labels(&[(0, "false"), (1, "true")]);
 #[rustfmt::skip]
 pub const CLUSTER: Table = Table {
     equivalent: &[
-        ("SameSubnetDelay", "heartbeat.same-subnet.every", MILLIS),
-        ("SameSubnetThreshold", "heartbeat.same-subnet.missed", Unit::Count),
-        ("CrossSubnetDelay", "heartbeat.cross-subnet.every", MILLIS),
-        ("CrossSubnetThreshold", "heartbeat.cross-subnet.missed", Unit::Count),
-        ("CrossSiteDelay", "heartbeat.cross-site.every", MILLIS),
-        ("CrossSiteThreshold", "heartbeat.cross-site.missed", Unit::Count),
-        ("DynamicQuorum", "quorum.dynamic", BOOLEAN),
-        ("ResiliencyLevel", "resiliency.level",
-            Unit::Labels(&[(1, "special-heartbeat"), (2, "always")])),
-        ("ResiliencyDefaultPeriod", "resiliency.period", SECONDS),
-        ("ClusterEnforcedAntiaffinity", "enforced-anti-affinity", BOOLEAN),
+        row("SameSubnetDelay", "heartbeat.same-subnet.every", MILLIS),
+        row("SameSubnetThreshold", "heartbeat.same-subnet.missed", Unit::Count),
+        row("CrossSubnetDelay", "heartbeat.cross-subnet.every", MILLIS),
+        row("CrossSubnetThreshold", "heartbeat.cross-subnet.missed", Unit::Count),
+        row("CrossSiteDelay", "heartbeat.cross-site.every", MILLIS),
+        row("CrossSiteThreshold", "heartbeat.cross-site.missed", Unit::Count),
+        row("DynamicQuorum", "quorum.dynamic", BOOLEAN).own_check(),
+        row("ResiliencyLevel", "resiliency.level",
+            Unit::Labels(&[(1, "special-heartbeat"), (2, "always")])).own_check(),
+        row("ResiliencyDefaultPeriod", "resiliency.period", SECONDS),
+        row("ClusterEnforcedAntiaffinity", "enforced-anti-affinity", BOOLEAN)
+            .in_field().own_check(),
     ],
     initial: &[
-        ("ClusterName", "name", Unit::Names),
-        ("PreferredSite", "preferred-site", Unit::Names),
-        ("ClusterFunctionalLevel", "generation",
-            Unit::Labels(&[(8, "2012r2"), (9, "2016"), (10, "2019"), (11, "2022"), (12, "2025")])),
-        ("QuarantineThreshold", "resiliency.quarantine.after", Unit::Count),
-        ("QuarantineDuration", "resiliency.quarantine.for", SECONDS),
-        ("SecurityLevel", "security.intra-cluster",
-            Unit::Labels(&[(0, "clear"), (1, "sign"), (2, "encrypt")])),
-        ("ClusSvcRegroupTickInMilliseconds", "regroup.tick", MILLIS),
-        ("ClusSvcRegroupOpeningTimeout", "regroup.opening", SECONDS),
-        ("ClusSvcRegroupStageTimeout", "regroup.stage", SECONDS),
+        row("ClusterName", "name", Unit::Names),
+        row("PreferredSite", "preferred-site", Unit::Names),
+        row("ClusterFunctionalLevel", "generation",
+            Unit::Labels(&[(8, "2012r2"), (9, "2016"), (10, "2019"), (11, "2022"), (12, "2025")]))
+            .in_field().own_check(),
+        row("QuarantineThreshold", "resiliency.quarantine.after", Unit::Count),
+        row("QuarantineDuration", "resiliency.quarantine.for", SECONDS),
+        row("SecurityLevel", "security.intra-cluster",
+            Unit::Labels(&[(0, "clear"), (1, "sign"), (2, "encrypt")])).own_check(),
+        row("ClusSvcRegroupTickInMilliseconds", "regroup.tick", MILLIS),
+        row("ClusSvcRegroupOpeningTimeout", "regroup.opening", SECONDS),
+        row("ClusSvcRegroupStageTimeout", "regroup.stage", SECONDS),
     ],
 };
 
-/// The properties of a node.
+/// The properties of a node. The model holds none of them by name.
 pub const NODE: Table = Table {
-    equivalent: &[("NodeWeight", "votes", Unit::Count)],
+    equivalent: &[row("NodeWeight", "votes", Unit::Count).in_field()],
     initial: &[],
 };
 
-/// The properties of a network.
+/// The properties of a network. The model holds none of them by name.
 #[rustfmt::skip]
 pub const NETWORK: Table = Table {
     equivalent: &[
-        ("Role", "role", Unit::Labels(&[(0, "none"), (1, "cluster"), (3, "cluster-and-client")])),
-        ("Metric", "metric", Unit::Count),
+        row("Role", "role", Unit::Labels(&[(0, "none"), (1, "cluster"), (3, "cluster-and-client")]))
+            .in_field(),
+        row("Metric", "metric", Unit::Count).in_field(),
     ],
     initial: &[],
 };
@@ -187,24 +228,26 @@ pub const NETWORK: Table = Table {
 #[rustfmt::skip]
 pub const GROUP: Table = Table {
     equivalent: &[
-        ("Priority", "priority", Unit::Labels(&[
+        row("Priority", "priority", Unit::Labels(&[
             (0, "no-auto-start"), (1_000, "low"), (2_000, "medium"), (3_000, "high"),
-        ])),
-        ("AntiAffinityClassNames", "anti-affinity", Unit::Names),
-        ("FailoverThreshold", "failover.limit", Unit::Count),
-        ("FailoverPeriod", "failover.within", Unit::Time(3_600_000)),
-        ("LockedFromMoving", "locked", BOOLEAN),
+        ])).in_field().own_check(),
+        row("AntiAffinityClassNames", "anti-affinity", Unit::Names),
+        row("FailoverThreshold", "failover.limit", Unit::Count),
+        row("FailoverPeriod", "failover.within", Unit::Time(3_600_000)),
+        row("LockedFromMoving", "locked", BOOLEAN).in_field(),
     ],
     initial: &[
-        ("PersistentState", "start", BOOLEAN),
-        ("PreferredOwners", "owners.preferred", Unit::Names),
-        ("PossibleOwners", "owners.possible", Unit::Names),
-        ("DefaultOwner", "owners.last", Unit::Names),
-        ("ColdStartSetting", "cold-start",
-            Unit::Labels(&[(0, "always"), (1, "do-not-start"), (2, "allowed")])),
-        ("AutoFailbackType", "failback.mode", Unit::Labels(&[(0, "never"), (1, "immediate")])),
-        ("FailbackWindowStart", "failback.from", Unit::Count),
-        ("FailbackWindowEnd", "failback.to", Unit::Count),
+        row("PersistentState", "start", BOOLEAN).in_field().own_check(),
+        row("PreferredOwners", "owners.preferred", Unit::Names),
+        row("PossibleOwners", "owners.possible", Unit::Names),
+        row("DefaultOwner", "owners.last", Unit::Names),
+        row("ColdStartSetting", "cold-start",
+            Unit::Labels(&[(0, "always"), (1, "do-not-start"), (2, "allowed")]))
+            .in_field().own_check(),
+        row("AutoFailbackType", "failback.mode", Unit::Labels(&[(0, "never"), (1, "immediate")]))
+            .in_field(),
+        row("FailbackWindowStart", "failback.from", Unit::Count).in_field(),
+        row("FailbackWindowEnd", "failback.to", Unit::Count).in_field(),
     ],
 };
 
@@ -212,22 +255,33 @@ pub const GROUP: Table = Table {
 #[rustfmt::skip]
 pub const RESOURCE: Table = Table {
     equivalent: &[
-        ("RestartAction", "policy.restart.on-failure",
+        row("RestartAction", "policy.restart.on-failure",
             Unit::Labels(&[(0, "do-nothing"), (1, "restart"), (2, "restart-then-failover")])),
-        ("RestartThreshold", "policy.restart.limit", Unit::Count),
-        ("RestartPeriod", "policy.restart.within", MILLIS),
-        ("RestartDelay", "policy.restart.delay", MILLIS),
-        ("RetryPeriodOnFailure", "policy.restart.retry-after", Unit::Labels(&[(NONE, "never")])),
-        ("RetryPeriodOnFailure", "policy.restart.retry-after", MILLIS),
-        ("LooksAlivePollInterval", "policy.poll.looks-alive", MILLIS),
-        ("IsAlivePollInterval", "policy.poll.is-alive", MILLIS),
-        ("PendingTimeout", "policy.pending", MILLIS),
-        ("DeadlockTimeout", "policy.deadlock", MILLIS),
-        ("SeparateMonitor", "policy.monitor", Unit::Labels(&[(0, "shared"), (1, "separate")])),
+        row("RestartThreshold", "policy.restart.limit", Unit::Count),
+        row("RestartPeriod", "policy.restart.within", MILLIS),
+        row("RestartDelay", "policy.restart.delay", MILLIS),
+        row("RetryPeriodOnFailure", "policy.restart.retry-after", Unit::Labels(&[(NONE, "never")])),
+        row("RetryPeriodOnFailure", "policy.restart.retry-after", MILLIS),
+        row("LooksAlivePollInterval", "policy.poll.looks-alive", MILLIS),
+        row("IsAlivePollInterval", "policy.poll.is-alive", MILLIS),
+        row("PendingTimeout", "policy.pending", MILLIS),
+        row("DeadlockTimeout", "policy.deadlock", MILLIS),
+        row("SeparateMonitor", "policy.monitor", Unit::Labels(&[(0, "shared"), (1, "separate")])),
     ],
     initial: &[
-        ("ResourceType", "type", Unit::Names),
-        ("HostRecordTTL", "ttl", SECONDS),
-        ("RegisterAllProvidersIP", "register-all-ips", BOOLEAN),
+        row("ResourceType", "type", Unit::Names),
+        row("HostRecordTTL", "ttl", SECONDS).in_field(),
+        row("RegisterAllProvidersIP", "register-all-ips", BOOLEAN).in_field(),
     ],
+};
+
+/// The properties of a resource type. [`Table::of_owner`] leaves them out, because lab files accept
+/// only their keys.
+#[rustfmt::skip]
+pub(crate) const TYPE: Table = Table {
+    equivalent: &[
+        row("LooksAlivePollInterval", "poll.looks-alive", MILLIS),
+        row("IsAlivePollInterval", "poll.is-alive", MILLIS),
+    ],
+    initial: &[],
 };

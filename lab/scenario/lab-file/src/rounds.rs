@@ -62,10 +62,10 @@ pub fn recovery_time(detection: Duration) -> Duration {
 /// repeated faults would make the cluster give up, which tests nothing in the application.
 pub fn lift_limits(lab: &mut Lab) {
     let cluster = &mut lab.cluster;
-    cluster.resiliency.quarantine_after = Some(FAILURES_MAX);
+    cluster.properties.set("QuarantineThreshold", FAILURES_MAX);
     cluster.service_restart = Some(SERVICE_RESTART);
     for group in &mut cluster.groups {
-        group.failover.limit = Some(FAILURES_MAX);
+        group.properties.set("FailoverThreshold", FAILURES_MAX);
     }
 }
 

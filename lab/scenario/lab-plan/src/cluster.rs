@@ -5,40 +5,21 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use base::{Defaults, NetworkId};
-use bottom::security::{Secret, SecurityLevel};
-use lab_file::model::{self, HealthProbe, HeartbeatPath, Lab, Protection};
-use middle::settings::{
-    Heartbeat, NetworkRole, NetworkSettings, NodeSettings, Resiliency, Settings, Witness,
-};
+use bottom::security::Secret;
+use lab_file::model::{self, HealthProbe, Lab};
+use middle::settings::{NetworkRole, NetworkSettings, NodeSettings, Settings, Witness};
 
 use crate::{Machine, Member, Names, PlanError, Router};
 
-/// Builds the cluster-wide settings.
+/// Builds the cluster-wide settings, except those that the lab holds by name.
 pub(crate) fn settings(lab: &Lab, names: &Names) -> Result<Settings, PlanError> {
     let cluster = &lab.cluster;
     let mut settings = Settings::blank(cluster.generation);
     settings.cluster_name.clone_from(&cluster.name);
-    for (heartbeat, path) in [
-        (&mut settings.same_subnet, cluster.heartbeat.same_subnet),
-        (&mut settings.cross_subnet, cluster.heartbeat.cross_subnet),
-        (&mut settings.cross_site, cluster.heartbeat.cross_site),
-    ] {
-        override_heartbeat(heartbeat, path);
-    }
     set_times(&mut settings, cluster);
-    override_resiliency(&mut settings.resiliency, cluster.resiliency);
-    settings.security_level = match cluster.protection {
-        None => settings.security_level,
-        Some(Protection::Clear) => SecurityLevel::Clear,
-        Some(Protection::Sign) => SecurityLevel::Sign,
-        Some(Protection::Encrypt) => SecurityLevel::Encrypt,
-    };
     settings.secret = Secret::from_passphrase(&cluster.name);
     settings.model = cluster.quorum.model;
     settings.witness = witness(lab, names)?;
-    if let Some(dynamic) = cluster.quorum.dynamic {
-        settings.dynamic_quorum = dynamic;
-    }
     if let Some(dynamic) = cluster.quorum.dynamic_witness {
         settings.dynamic_witness = dynamic;
     }
@@ -243,11 +224,6 @@ fn network(place: u8, network: &model::Network) -> NetworkSettings {
 
 fn set_times(settings: &mut Settings, cluster: &model::Cluster) {
     let (times, given) = (&mut settings.regroup, cluster.regroup);
-    times.tick = given.tick.unwrap_or(times.tick);
-    times.opening = given.opening.unwrap_or(times.opening);
-    times.stage = given
-        .stage
-        .unwrap_or(cluster.generation.defaults().regroup_stage_timeout);
     times.halt = given.halt.unwrap_or(times.halt);
     times.early |= given.early;
     times.awaits_lost_owner = given.waits_for_lost_owner;
@@ -257,19 +233,6 @@ fn set_times(settings: &mut Settings, cluster: &model::Cluster) {
     if let Some(challenge) = cluster.disk_arbitration.challenge {
         settings.disk_challenge_wait = challenge;
     }
-}
-
-fn override_resiliency(resiliency: &mut Resiliency, given: model::Resiliency) {
-    resiliency.level = given.level.unwrap_or(resiliency.level);
-    resiliency.period = given.period.unwrap_or(resiliency.period);
-    let threshold = &mut resiliency.quarantine_threshold;
-    *threshold = given.quarantine_after.unwrap_or(*threshold);
-    resiliency.quarantine_duration = given.quarantine_for.or(resiliency.quarantine_duration);
-}
-
-fn override_heartbeat(heartbeat: &mut Heartbeat, path: HeartbeatPath) {
-    heartbeat.delay = path.every.unwrap_or(heartbeat.delay);
-    heartbeat.threshold = path.missed.unwrap_or(heartbeat.threshold);
 }
 
 fn witness(lab: &Lab, names: &Names) -> Result<Witness, PlanError> {

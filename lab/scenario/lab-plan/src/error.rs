@@ -25,6 +25,9 @@ pub enum PlanError {
         /// The name.
         name: String,
     },
+    /// A step creates an object with a property that the operation to create it cannot carry.
+    #[error("{0} is not supported yet for what a step creates; set it with `do: set`")]
+    NotInStep(&'static str),
     /// The groups and resources are inconsistent.
     #[error("the groups cannot be built: {0}")]
     Groups(#[from] ModelError),

@@ -8,18 +8,20 @@ use std::time::Duration;
 use base::restype::Hosted;
 use base::{Defaults, GroupId, NetworkId, NodeSet, ResourceId, limits};
 use lab_file::model::core::{CLUSTER_NAME, cluster_address};
-use lab_file::model::{self, Lab, OnFailure};
+use lab_file::model::{self, Lab};
 use middle::settings::{Settings, Witness};
+use top::api::private;
 use top::rcm::model::{
     CORE_GROUP, ClusterPolicy, ColdStart, Failback, GroupDependency, GroupSettings, Model,
-    Priority, Registration, ResourceSettings, RestartAction, TypeSettings,
+    Priority, Registration, ResourceSettings, TypeSettings,
 };
 use top::rcm::{Dependencies, NameSettings, ResourceParameters};
 use top::restype::{CheckpointKey, CheckpointKind, SharePlace};
 
+use crate::properties::{Untyped, apply_to_group, apply_to_resource};
 use crate::{Names, Plan, PlanError, products};
 
-/// The property that gives an address a NetBT device.
+/// The private properties of addresses that the typed settings have no field for.
 const STORED_APART: [&str; 2] = ["EnableNetBIOS", base::restype::PROBE_PORT];
 
 /// The result of planning the groups.
@@ -30,8 +32,8 @@ pub(crate) struct Grouped {
     pub(crate) witness: Option<ResourceId>,
     /// Bytes of memory that resources need.
     pub(crate) memory: BTreeMap<ResourceId, u64>,
-    /// The private properties of addresses that are stored in the database but not in `model`.
-    pub(crate) stored_apart: Vec<(ResourceId, &'static str, u32)>,
+    /// The properties that are stored in the database but not in `model`.
+    pub(crate) untyped: Vec<Untyped>,
 }
 
 pub(crate) fn plan(
@@ -45,7 +47,7 @@ pub(crate) fn plan(
         names: names.clone(),
         defaults,
         memory: BTreeMap::new(),
-        stored_apart: Vec::new(),
+        untyped: Vec::new(),
         model: Model {
             cluster: ClusterPolicy {
                 enforced_anti_affinity: lab.cluster.enforced_anti_affinity,
@@ -64,7 +66,7 @@ pub(crate) fn plan(
         model,
         names,
         memory,
-        stored_apart,
+        untyped,
         ..
     } = planner;
     let resources = model.resources.len();
@@ -74,7 +76,7 @@ pub(crate) fn plan(
         names,
         witness,
         memory,
-        stored_apart,
+        untyped,
     })
 }
 
@@ -90,6 +92,7 @@ pub(crate) fn later_group(
     let id = GroupId(u16::try_from(place).unwrap_or(u16::MAX));
     planner.names.groups.push(group.name.clone());
     planner.group(id, group)?;
+    refuse_in_step(&planner.untyped)?;
     products::set_owners(&mut planner.model, &planner.names);
     let settings = planner.model.groups.remove(&id);
     let settings = settings.ok_or_else(|| PlanError::unknown("group", &group.name))?;
@@ -110,10 +113,24 @@ pub(crate) fn later_resource(
     let planner = Planner::later(plan, lab);
     let id = plan.names.group(group);
     let id = id.ok_or_else(|| PlanError::unknown("group", group))?;
-    planner.settings(id, resource, |name| {
+    let mut settings = planner.settings(id, resource, |name| {
         let known = plan.names.resource(group, name);
         known.ok_or_else(|| PlanError::unknown("resource", name))
-    })
+    })?;
+    let provisional = ResourceId(u16::MAX);
+    refuse_in_step(&apply_to_resource(
+        &mut settings,
+        provisional,
+        &resource.common_properties,
+    ))?;
+    Ok(settings)
+}
+
+/// Refuses the properties that a step would lose, because it sends only typed settings. `lab-file`
+/// has already reported the private ones.
+fn refuse_in_step(untyped: &[Untyped]) -> Result<(), PlanError> {
+    let lost = untyped.iter().find(|it| !STORED_APART.contains(&it.name));
+    lost.map_or(Ok(()), |it| Err(PlanError::NotInStep(it.name)))
 }
 
 struct Planner<'a> {
@@ -122,7 +139,7 @@ struct Planner<'a> {
     defaults: &'a Defaults,
     model: Model,
     memory: BTreeMap<ResourceId, u64>,
-    stored_apart: Vec<(ResourceId, &'static str, u32)>,
+    untyped: Vec<Untyped>,
 }
 
 impl<'a> Planner<'a> {
@@ -134,7 +151,7 @@ impl<'a> Planner<'a> {
             defaults: &plan.defaults,
             model: Model::default(),
             memory: BTreeMap::new(),
-            stored_apart: Vec::new(),
+            untyped: Vec::new(),
         }
     }
 
@@ -190,10 +207,8 @@ impl<'a> Planner<'a> {
             model::Priority::Low => Priority::Low,
             model::Priority::NoAutoStart => Priority::NoAutoStart,
         };
-        if let Some(limit) = group.failover.limit {
-            settings.failover_threshold = (limit != base::property::NONE).then_some(limit);
-        }
-        settings.failover_period = group.failover.within.unwrap_or(settings.failover_period);
+        self.untyped
+            .extend(apply_to_group(&mut settings, id, &group.properties));
         settings.failback = match group.failback {
             model::Failback::Never => Failback::Never,
             model::Failback::Immediate => Failback::Immediate,
@@ -244,17 +259,27 @@ impl<'a> Planner<'a> {
         for resource in &group.resources {
             let mut settings = self.settings(id, resource, place)?;
             settings.possible_owners = possible;
-            let id = self.add(settings)?;
+            let id = number(self.names.resources.len())?;
+            self.untyped.extend(apply_to_resource(
+                &mut settings,
+                id,
+                &resource.common_properties,
+            ));
+            self.add(settings)?;
             self.memory
                 .extend(resource.memory_bytes.map(|bytes| (id, bytes)));
-            let value = |name| Some((id, name, resource.property(name)?.parse().ok()?));
-            self.stored_apart
-                .extend(STORED_APART.into_iter().filter_map(value));
+            for name in STORED_APART {
+                if let Some(number) = resource.property(name).and_then(|it| it.parse().ok()) {
+                    let key = format!("{}\\{}", ResourceSettings::key(id), private::SUBKEY);
+                    self.untyped.push(Untyped { key, name, number });
+                }
+            }
         }
         Ok(())
     }
 
-    /// Builds a resource's settings; `place` maps the names of its dependencies to ids.
+    /// Builds a resource's settings without its common properties; `place` maps the names of its
+    /// dependencies to ids.
     fn settings(
         &self,
         group: GroupId,
@@ -267,7 +292,6 @@ impl<'a> Planner<'a> {
         let item = |item: &Vec<String>| item.iter().map(&place).collect();
         let items: Result<_, PlanError> = resource.depends.iter().map(item).collect();
         settings.dependencies = Dependencies(items?);
-        apply_policy(&mut settings, &resource.policy);
         settings.checkpoints = checkpoints(&resource.checkpoints);
         Ok(settings)
     }
@@ -390,10 +414,11 @@ fn register_types(lab: &Lab, defaults: &Defaults, model: &mut Model) {
             program: declared.program.clone(),
         };
         model.registered.insert(declared.name.clone(), registration);
-        let (poll, usual) = (declared.poll, TypeSettings::of(defaults));
+        let usual = TypeSettings::of(defaults);
+        let time = |name, default| declared.properties.time(name).unwrap_or(default);
         let timing = TypeSettings {
-            looks_alive_interval: poll.looks_alive.unwrap_or(usual.looks_alive_interval),
-            is_alive_interval: poll.is_alive.unwrap_or(usual.is_alive_interval),
+            looks_alive_interval: time("LooksAlivePollInterval", usual.looks_alive_interval),
+            is_alive_interval: time("IsAlivePollInterval", usual.is_alive_interval),
             ..usual
         };
         if timing != usual {
@@ -445,29 +470,6 @@ fn checkpoints(given: &model::Checkpoints) -> Vec<CheckpointKey> {
     let mut all = keys(CheckpointKind::Registry, &given.registry);
     all.extend(keys(CheckpointKind::Crypto, &given.crypto));
     all
-}
-
-fn apply_policy(settings: &mut ResourceSettings, policy: &model::ResourcePolicy) {
-    let restart = policy.restart;
-    if let Some(action) = restart.on_failure {
-        settings.restart_action = match action {
-            OnFailure::DoNothing => RestartAction::DontRestart,
-            OnFailure::Restart => RestartAction::RestartNoNotify,
-            OnFailure::RestartThenFailover => RestartAction::RestartNotify,
-        };
-    }
-    settings.restart_threshold = restart.limit.unwrap_or(settings.restart_threshold);
-    settings.restart_period = restart.within.unwrap_or(settings.restart_period);
-    settings.restart_delay = restart.delay.unwrap_or(settings.restart_delay);
-    let usual_retry = settings
-        .retry_period
-        .map(|it| it.max(settings.restart_period));
-    settings.retry_period = restart.retry_after.unwrap_or(usual_retry);
-    settings.looks_alive_interval = policy.poll.looks_alive;
-    settings.is_alive_interval = policy.poll.is_alive;
-    settings.pending_timeout = policy.pending.unwrap_or(settings.pending_timeout);
-    settings.deadlock_timeout = policy.deadlock.unwrap_or(settings.deadlock_timeout);
-    settings.separate_monitor = policy.separate_monitor.unwrap_or(settings.separate_monitor);
 }
 
 fn number(place: usize) -> Result<ResourceId, PlanError> {

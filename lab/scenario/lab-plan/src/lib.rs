@@ -17,6 +17,7 @@ mod names;
 mod probes;
 pub mod products;
 mod programs;
+mod properties;
 mod replication;
 mod stations;
 mod storage;
@@ -30,9 +31,10 @@ use base::{Defaults, Generation, NetworkId, NodeId, NodeSet, PaxosTag, ResourceI
 use lab_file::model::{AccessPoint, AssumedTimes, Directory, Lab, NodeKind};
 use middle::database::{Checkpoint, Hive, Value};
 use middle::settings::{NodeSettings, Settings};
-use top::api::private;
 use top::rcm::model::{GroupSettings, Model, ResourceSettings};
 use top::restype::{ResourceParameters, Runner};
+
+use properties::Untyped;
 
 pub use error::PlanError;
 pub use files::WrittenShare;
@@ -201,16 +203,16 @@ impl Plan {
     /// The lab exceeds a limit, refers to an unknown name, or has inconsistent groups.
     pub fn new(lab: &Lab) -> Result<Self, PlanError> {
         let names = Names::new(lab)?;
-        let settings = cluster::settings(lab, &names)?;
+        let mut settings = cluster::settings(lab, &names)?;
+        let untyped = properties::apply_to_cluster(&mut settings, &lab.cluster.properties);
         let defaults = cluster::defaults(lab, &settings);
         let grouped = groups::plan(lab, &names, &settings, &defaults)?;
         let mut hive = Hive::default();
         settings.write(&mut hive);
         grouped.model.write(&mut hive);
         fault_domains::write(lab, &mut hive);
-        for (id, name, value) in &grouped.stored_apart {
-            let key = format!("{}\\{}", ResourceSettings::key(*id), private::SUBKEY);
-            hive.set(&key, name, Value::Dword(*value));
+        for Untyped { key, name, number } in untyped.iter().chain(&grouped.untyped) {
+            hive.set(key, name, Value::Dword(*number));
         }
         let members = cluster::members(lab, &names, &defaults)?;
         write_memory(&members, &grouped.memory, &mut hive);

@@ -208,3 +208,15 @@ fn every_lab_of_the_repository_can_be_planned() {
     }
     assert!(planned >= 8);
 }
+
+#[test]
+fn a_property_without_a_typed_setting_is_stored_under_its_name() {
+    let mut lab = lab(FULL);
+    lab.cluster.properties.set("DrainOnShutdown", 0);
+    lab.cluster.groups[0].properties.set("ResiliencyPeriod", 7);
+    let plan = Plan::new(&lab).unwrap();
+    assert!(!Model::read(&plan.hive).unwrap().cluster.drain_on_shutdown);
+    assert_eq!(plan.hive.dword("Groups\\1", "ResiliencyPeriod"), Some(7));
+    let by_step = plan.later_group(&lab, &lab.cluster.groups[0]);
+    assert!(matches!(by_step, Err(PlanError::NotInStep(_))));
+}

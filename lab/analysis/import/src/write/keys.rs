@@ -45,8 +45,8 @@ impl Setter {
             .iter()
             .filter(|(name, it)| !is_usual(name, it) && !FOLLOWING.contains(&name.as_str()))
         {
-            let mut keys = keys.equivalent.iter().filter(|it| it.0 == name);
-            match keys.find_map(|(_, path, unit)| Some((path, written(*unit, value)?))) {
+            let mut keys = keys.equivalent.iter().filter(|it| it.name == name);
+            match keys.find_map(|it| Some((it.key, written(it.unit, value)?))) {
                 Some((path, written)) => into.put(path, written),
                 None => without_key.push((name, value)),
             }

@@ -204,8 +204,8 @@ fn the_builder_keeps_a_variable_and_the_address_in_a_unc_path() {
     assert_eq!(edited.note, None);
     assert!(edited.lab.contains("10.0.0.102"), "{}", edited.lab);
     assert_eq!(
-        read(&edited.lab).cluster.heartbeat,
-        read(OLD).cluster.heartbeat
+        read(&edited.lab).cluster.properties,
+        read(OLD).cluster.properties
     );
 }
 

@@ -3,7 +3,7 @@
 use base::restype::{ResourceKind, keyword};
 use lab_file::edit::Document;
 use lab_file::model::{EndpointHost, EndpointKind, Lab, Witness};
-use lab_file::properties::{CLUSTER, GROUP, NETWORK, NODE, RESOURCE, Table, Unit};
+use lab_file::properties::{CLUSTER, GROUP, NETWORK, NODE, RESOURCE, Row, Table, Unit};
 
 /// Returns the name of each spelling and the lab's text in it; the first is the unchanged text.
 pub(crate) fn all(lab: &Lab) -> Vec<(&'static str, String)> {
@@ -75,7 +75,10 @@ fn with_properties(text: &str) -> String {
 }
 
 fn to_properties(lab: &mut Document, object: &[&str], table: Table) {
-    for (name, key, unit) in table.rows() {
+    for Row {
+        name, key, unit, ..
+    } in table.rows()
+    {
         let path = [object, &key.split('.').collect::<Vec<_>>()].concat();
         let Some(number) = lab.get(&path).and_then(|it| number(*unit, &it)) else {
             continue;

@@ -48,7 +48,7 @@ pub fn properties() -> Vec<PropertyText> {
     for (of, object, keys) in objects {
         all.extend(
             texts(of, |it| object.properties(it).collect()).map(|it| PropertyText {
-                key: keys.of(it.name).next().map(|(_, key, ..)| *key),
+                key: keys.of(it.name).next().map(|it| it.key),
                 is_only_stored: object.only_keeps(it.name),
                 ..it
             }),

@@ -1,11 +1,11 @@
-//! The cluster: members, witness, quorum, heartbeats, groups.
+//! The cluster: members, witness, quorum, groups.
 
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use base::{Generation, QuorumModel};
 
-use super::{LunRef, RegisteredType, Resource};
+use super::{CommonProperties, LunRef, RegisteredType, Resource};
 use crate::position::Position;
 
 /// The smallest disk witness (`conformance/reference.toml`, section 4.1, "Disk witness needs").
@@ -41,16 +41,12 @@ pub struct Cluster {
     pub witness: Witness,
     /// The quorum settings.
     pub quorum: Quorum,
-    /// The heartbeat intervals and thresholds.
-    pub heartbeat: Heartbeat,
-    /// The regroup timers.
+    /// Its Windows properties that have no field here, such as heartbeats and quarantine.
+    pub properties: CommonProperties,
+    /// The regroup settings that Windows Server does not have.
     pub regroup: Regroup,
     /// The timers of disk arbitration.
     pub disk_arbitration: DiskArbitration,
-    /// The settings for node isolation and quarantine.
-    pub resiliency: Resiliency,
-    /// The protection of traffic between the nodes; absent: signed.
-    pub protection: Option<Protection>,
     /// The delay before the cluster service restarts after an unplanned halt.
     pub service_restart: Option<Duration>,
     /// Whether a group stays offline rather than share a node with a group of its anti-affinity
@@ -93,76 +89,23 @@ pub enum Witness {
 pub struct Quorum {
     /// The model, given or derived from the witness.
     pub model: QuorumModel,
-    /// Votes follow the membership (`DynamicQuorum`).
-    pub dynamic: Option<bool>,
     /// The witness vote follows the number of node votes (`WitnessDynamicWeight`).
     pub dynamic_witness: Option<bool>,
     /// The node that loses its vote in an even split (`LowerQuorumPriorityNodeID`).
     pub lower_priority_node: Option<String>,
 }
 
-/// The heartbeat settings, by the relative location of the two nodes.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Heartbeat {
-    /// Same subnet (`SameSubnetDelay`, `SameSubnetThreshold`).
-    pub same_subnet: HeartbeatPath,
-    /// Different subnets (`CrossSubnetDelay`, `CrossSubnetThreshold`).
-    pub cross_subnet: HeartbeatPath,
-    /// Different sites (`CrossSiteDelay`, `CrossSiteThreshold`, 2016 and later).
-    pub cross_site: HeartbeatPath,
-}
-
-/// The settings for node isolation and quarantine. An absent setting has the default of the Windows
-/// Server release.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Resiliency {
-    /// `ResiliencyLevel`: 1 or 2.
-    pub level: Option<u32>,
-    /// `ResiliencyDefaultPeriod`, in whole seconds.
-    pub period: Option<Duration>,
-    /// `QuarantineThreshold`.
-    pub quarantine_after: Option<u32>,
-    /// `QuarantineDuration`, in whole seconds.
-    pub quarantine_for: Option<Duration>,
-}
-
-/// Interval and tolerance of heartbeats.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct HeartbeatPath {
-    /// Time between two heartbeats.
-    pub every: Option<Duration>,
-    /// The number of consecutive missed heartbeats after which the route is down.
-    pub missed: Option<u32>,
-}
-
-/// The regroup timers.
+/// The regroup settings that Windows Server does not have.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Regroup {
-    /// The interval at which regroup messages are resent (`ClusSvcRegroupTickInMilliseconds`).
-    pub tick: Option<Duration>,
-    /// The timeout of the opening stage (`ClusSvcRegroupOpeningTimeout`).
-    pub opening: Option<Duration>,
-    /// The timeout of each later stage (`ClusSvcRegroupStageTimeout`).
-    pub stage: Option<Duration>,
     /// The time from a service's decision to halt until it has exited.
     pub halt: Option<Duration>,
     /// Whether the regroup ends as soon as all nodes have answered, without waiting for the next
-    /// [`Self::tick`].
+    /// tick.
     pub early: bool,
     /// Whether the surviving nodes delay the start of a group until its lost owner must have
     /// stopped it. This applies only if no disk reservation keeps the group from running twice.
     pub waits_for_lost_owner: bool,
-}
-
-/// The protection of traffic between the nodes (`SecurityLevel`: 0, 1, 2).
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Protection {
-    /// 0: not at all.
-    Clear,
-    /// 1: signed.
-    Sign,
-    /// 2: encrypted.
-    Encrypt,
 }
 
 /// The timers of disk arbitration.
@@ -198,8 +141,8 @@ pub struct Group {
     pub locked: bool,
     /// Its ports that are published on the host.
     pub ports: Vec<super::Port>,
-    /// The limit on its failovers.
-    pub failover: FailoverPolicy,
+    /// Its Windows properties that have no field here, such as the limit on its failovers.
+    pub properties: CommonProperties,
     /// Its failback policy; the default is never.
     pub failback: Failback,
     /// Its resources, in file order.
@@ -270,15 +213,6 @@ pub struct Owners {
     pub possible: Option<Vec<String>>,
     /// Its owner before the cluster started.
     pub last: Option<String>,
-}
-
-/// The limit on a group's failovers.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct FailoverPolicy {
-    /// `FailoverThreshold`; absent: nodes minus one.
-    pub limit: Option<u32>,
-    /// `FailoverPeriod`; absent: six hours.
-    pub within: Option<Duration>,
 }
 
 /// Whether a group goes back to its preferred owner (`AutoFailbackType` and its window).

@@ -2,8 +2,8 @@
 //! Available Storage, under their Windows names.
 
 use super::{
-    Checkpoints, ColdStart, Failback, FailoverPolicy, Group, Lab, LunRef, Owners, Priority,
-    Resource, ResourceKind, ResourcePolicy, Witness,
+    Checkpoints, ColdStart, CommonProperties, Failback, Group, Lab, LunRef, Owners, Priority,
+    Resource, ResourceKind, Witness,
 };
 use crate::position::Position;
 
@@ -62,7 +62,7 @@ impl Lab {
             properties: Vec::new(),
             mount: None,
             memory_bytes: None,
-            policy: ResourcePolicy::default(),
+            common_properties: CommonProperties::default(),
             checkpoints: Checkpoints::default(),
         });
         Group {
@@ -76,7 +76,7 @@ impl Lab {
             cold_start: ColdStart::default(),
             locked: false,
             ports: Vec::new(),
-            failover: FailoverPolicy::default(),
+            properties: CommonProperties::default(),
             failback: Failback::Never,
             resources: disks.collect(),
         }

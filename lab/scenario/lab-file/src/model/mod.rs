@@ -18,6 +18,7 @@ mod machines;
 mod nics;
 mod products;
 mod programs;
+mod properties;
 mod random;
 mod replication;
 mod report;
@@ -39,9 +40,8 @@ pub use claim::{
     NodeChange, NodeClaim, ResourceClaim, Timing, VolumeKeyword, WitnessState,
 };
 pub use cluster::{
-    AccessPoint, Cluster, ColdStart, DiskArbitration, Failback, FailoverPolicy, Group, Heartbeat,
-    HeartbeatPath, Owners, Priority, Protection, Quorum, Regroup, Resiliency, Witness,
-    witness_disk_min,
+    AccessPoint, Cluster, ColdStart, DiskArbitration, Failback, Group, Owners, Priority, Quorum,
+    Regroup, Witness, witness_disk_min,
 };
 pub use directory::{
     AccountFault, Directory, DirectoryFault, NetbiosMode, Prestaged, TimeSource, Updates,
@@ -61,16 +61,14 @@ pub use products::{
     SqlComponent, SqlFault, VirtualDiskState,
 };
 pub use programs::WorkingDirectory;
+pub use properties::{CommonProperties, CommonProperty};
 pub use random::{RandomFault, RandomFaults};
 pub use replication::{CopyState, Replication, ReplicationChange};
 pub use report::{
     Backend, BackendKind, Backends, Clock, Expose, Invariant, Invariants, Keep, Report,
     ReportFormat, Seed, Skipped,
 };
-pub use resource::{
-    Checkpoints, DependencyItem, OnFailure, PollPolicy, RegisteredType, Resource, ResourceKind,
-    ResourcePolicy, RestartPolicy,
-};
+pub use resource::{Checkpoints, DependencyItem, RegisteredType, Resource, ResourceKind};
 pub use scenario::{Answer, Means, Question, SimpleStep, Start, Step, StepKind};
 pub(crate) use selector::glob_matches;
 pub use selector::{NicSelector, Selector};

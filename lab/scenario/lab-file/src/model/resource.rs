@@ -1,11 +1,10 @@
 //! Resources: type, dependencies, properties, policy.
 
 use std::net::{Ipv4Addr, Ipv6Addr};
-use std::time::Duration;
 
 use base::restype::Hosted;
 
-use super::LunRef;
+use super::{CommonProperties, LunRef};
 use crate::position::Position;
 
 /// A resource of a group.
@@ -26,7 +25,7 @@ pub struct Resource {
     /// Bytes of memory that it needs on its node.
     pub memory_bytes: Option<u64>,
     /// Its restart policy, health check intervals and timeouts.
-    pub policy: ResourcePolicy,
+    pub common_properties: CommonProperties,
     /// The data that the cluster restores on the node where it comes online.
     pub checkpoints: Checkpoints,
 }
@@ -70,7 +69,7 @@ pub struct RegisteredType {
     /// The position where the lab file names the type's DLL, or else where it declares the type.
     pub position: Position,
     /// The poll intervals of resources that have none of their own.
-    pub poll: PollPolicy,
+    pub properties: CommonProperties,
 }
 
 /// A resource's type, with the settings that the type needs.
@@ -124,57 +123,6 @@ pub enum ResourceKind {
     /// Any other type, built in or registered. The type's descriptor in [`base::restype`] says what
     /// the resource's properties mean.
     Hosted(Hosted),
-}
-
-/// A resource's restart policy, health check intervals and timeouts. An absent setting has the
-/// default of the Windows Server release.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct ResourcePolicy {
-    /// The restart policy.
-    pub restart: RestartPolicy,
-    /// The health check intervals.
-    pub poll: PollPolicy,
-    /// The longest time in a pending state without a progress report (`PendingTimeout`).
-    pub pending: Option<Duration>,
-    /// Longest call of an entry point (`DeadlockTimeout`).
-    pub deadlock: Option<Duration>,
-    /// Runs in a monitor process of its own (`SeparateMonitor`).
-    pub separate_monitor: Option<bool>,
-}
-
-/// The policy for restarting a failed resource.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct RestartPolicy {
-    /// `RestartAction`
-    pub on_failure: Option<OnFailure>,
-    /// `RestartThreshold`
-    pub limit: Option<u32>,
-    /// `RestartPeriod`
-    pub within: Option<Duration>,
-    /// `RestartDelay`
-    pub delay: Option<Duration>,
-    /// `RetryPeriodOnFailure`; `Some(None)` is `never`.
-    pub retry_after: Option<Option<Duration>>,
-}
-
-/// `RestartAction`: 0, 1, 2.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum OnFailure {
-    /// 0: stays failed.
-    DoNothing,
-    /// 1: restarts, never fails its group over.
-    Restart,
-    /// 2: restarts, then fails its group over.
-    RestartThenFailover,
-}
-
-/// The health check intervals of a resource.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct PollPolicy {
-    /// `LooksAlivePollInterval`
-    pub looks_alive: Option<Duration>,
-    /// `IsAlivePollInterval`
-    pub is_alive: Option<Duration>,
 }
 
 impl ResourceKind {

@@ -2,22 +2,23 @@
 
 use std::time::Duration;
 
+use base::property::Owner;
 use base::{Generation, QuorumModel};
 
 use super::addresses::{self, AddressBook};
 use super::machines::check_netbios;
-use super::{Names, Scope, group, name_list, quorum, resiliency, times};
+use super::{Names, Scope, group, name_list, quorum, settings, times};
 use crate::diagnostic::Diagnostic;
 use crate::model::{
-    AccessPoint, Cluster, DiskArbitration, EndpointKind, Heartbeat, HeartbeatPath, Lab, LunFormat,
-    LunRef, NodeKind, Protection, Quorum, Regroup, ReservationSupport, Resiliency, Updates,
-    Witness, witness_disk_min,
+    AccessPoint, Cluster, CommonProperties, DiskArbitration, EndpointKind, Lab, LunFormat, LunRef,
+    NodeKind, Quorum, Regroup, ReservationSupport, Updates, Witness, witness_disk_min,
 };
 use crate::position::Position;
+use crate::properties::{CLUSTER, NETWORK};
 use crate::rule::Rule;
 use crate::source::Span;
 use crate::syntax::{
-    At, ClusterSpec, Decoder, HeartbeatPathSpec, LabFile, LunName, Name, WitnessSpec,
+    At, ClusterSpec, Decoder, HeartbeatPathSpec, LabFile, LunName, Name, Protection, WitnessSpec,
 };
 
 /// Returns a placeholder for a file without a `cluster` key. It is never run.
@@ -32,15 +33,12 @@ pub(crate) fn empty() -> Cluster {
         witness: Witness::None,
         quorum: Quorum {
             model: QuorumModel::NodeMajority,
-            dynamic: None,
             dynamic_witness: None,
             lower_priority_node: None,
         },
-        heartbeat: Heartbeat::default(),
+        properties: CommonProperties::default(),
         regroup: Regroup::default(),
         disk_arbitration: DiskArbitration::default(),
-        resiliency: Resiliency::default(),
-        protection: None,
         service_restart: None,
         enforced_anti_affinity: false,
         resource_types: Vec::new(),
@@ -63,24 +61,51 @@ pub(crate) fn resolve(
     check_networks(spec, lab, decoder);
     lab.cluster.witness = witness(spec, lab, scope, decoder);
     quorum::resolve(spec, lab, decoder);
-    lab.cluster.heartbeat = heartbeat(spec, lab, decoder);
+    check_heartbeats(spec, lab, decoder);
     times::resolve(spec, lab, decoder);
-    lab.cluster.resiliency = resiliency::resolve(spec, lab, decoder);
-    lab.cluster.protection = protection(spec, lab, decoder);
-    super::settings::of_cluster(file, spec, lab, decoder);
-    lab.cluster.resource_types = super::resource_type::registered(spec, decoder);
+    check_resiliency(spec, lab, decoder);
+    check_protection(spec, lab, decoder);
+    lab.cluster.properties = settings::of_keys(spec, Owner::Cluster, CLUSTER, lab, decoder);
+    // Networks are resolved before the release is known, which their keys depend on.
+    for network in file.networks.iter().flat_map(|it| &it.entries) {
+        settings::of_keys(&network.value, Owner::Network, NETWORK, lab, decoder);
+    }
+    lab.cluster.resource_types = super::resource_type::registered(spec, lab, decoder);
     group::groups(spec, lab, decoder);
 }
 
-/// Resolves `SecurityLevel`, which is read-only before 2012 (`conformance/reference.toml`, section
+/// Checks `SecurityLevel`, which is read-only before 2012 (`conformance/reference.toml`, section
 /// 6.1).
-fn protection(spec: &ClusterSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Option<Protection> {
-    let given = spec.security.as_ref()?.intra_cluster.as_ref()?;
-    if given.value != Protection::Sign {
+fn check_protection(spec: &ClusterSpec, lab: &Lab, decoder: &mut Decoder<'_>) {
+    if let Some(security) = &spec.security
+        && let Some(given) = &security.intra_cluster
+        && given.value != Protection::Sign
+    {
         let name = "a value other than `sign`";
         since(Generation::V2012, name, given.span, lab, decoder);
     }
-    Some(given.value)
+}
+
+/// Checks the settings for node isolation and quarantine.
+fn check_resiliency(spec: &ClusterSpec, lab: &Lab, decoder: &mut Decoder<'_>) {
+    let Some(given) = &spec.resiliency else {
+        return;
+    };
+    since(Generation::V2016, "`resiliency`", given.span, lab, decoder);
+    let quarantine = given.quarantine.as_ref();
+    if let Some(within) = quarantine.and_then(|it| it.within.as_ref())
+        && within.value != Duration::from_secs(3_600)
+    {
+        let message = "`within` must be 1h: the period in which node failures count is fixed";
+        decoder.sink.error(Rule::BadValue, within.span, message);
+    }
+    let lasts = quarantine.and_then(|it| it.r#for.as_ref());
+    for At { value, span } in given.period.iter().chain(lasts) {
+        if value.0.subsec_nanos() != 0 {
+            let message = "this must be a whole number of seconds";
+            decoder.sink.error(Rule::BadNumber, *span, message);
+        }
+    }
 }
 
 fn head(spec: &ClusterSpec, lab: &mut Lab, scope: &Scope, decoder: &mut Decoder<'_>) {
@@ -425,26 +450,18 @@ pub(super) fn since_for(
     }
 }
 
-fn heartbeat(spec: &ClusterSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Heartbeat {
-    let Some(given) = &spec.heartbeat else {
-        return Heartbeat::default();
-    };
+fn check_heartbeats(spec: &ClusterSpec, lab: &Lab, decoder: &mut Decoder<'_>) {
+    let Some(given) = &spec.heartbeat else { return };
     if let Some(site) = &given.cross_site {
         since(Generation::V2016, "`cross-site`", site.span, lab, decoder);
     }
-    let mut path = |spec: &Option<HeartbeatPathSpec>| {
-        spec.as_ref()
-            .map(|one| heartbeat_path(one, decoder))
-            .unwrap_or_default()
-    };
-    Heartbeat {
-        same_subnet: path(&given.same_subnet),
-        cross_subnet: path(&given.cross_subnet),
-        cross_site: path(&given.cross_site),
+    let paths = [&given.same_subnet, &given.cross_subnet, &given.cross_site];
+    for path in paths.into_iter().flatten() {
+        check_heartbeat(path, decoder);
     }
 }
 
-fn heartbeat_path(spec: &HeartbeatPathSpec, decoder: &mut Decoder<'_>) -> HeartbeatPath {
+fn check_heartbeat(spec: &HeartbeatPathSpec, decoder: &mut Decoder<'_>) {
     let bounds = Duration::from_millis(50)..=Duration::from_secs(60);
     if let Some(every) = spec
         .every
@@ -461,9 +478,5 @@ fn heartbeat_path(spec: &HeartbeatPathSpec, decoder: &mut Decoder<'_>) -> Heartb
     {
         let message = "the number of missed heartbeats must be 2 to 1000";
         decoder.sink.error(Rule::BadNumber, missed.span, message);
-    }
-    HeartbeatPath {
-        every: spec.every.as_ref().map(|every| every.value),
-        missed: spec.missed.as_ref().map(|missed| missed.value.0),
     }
 }

@@ -3,13 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use base::property::Owner;
 use base::{Generation, startable};
 
 use super::cluster::since;
 use super::{Names, name_list, resource, settings};
 use crate::diagnostic::Diagnostic;
 use crate::model::core::CORE_GROUP;
-use crate::model::{ColdStart, Failback, FailoverPolicy, Group, Lab, Owners, Priority, Witness};
+use crate::model::{ColdStart, Failback, Group, Lab, Owners, Priority, Witness};
+use crate::properties::GROUP;
 use crate::rule::Rule;
 use crate::source::Span;
 use crate::syntax::{
@@ -152,12 +154,11 @@ fn group(
         since(Generation::V2012, "`priority`", priority.span, lab, decoder);
     }
     let owners = owners(spec, lab, decoder);
-    let failover = spec.failover.as_ref();
     if let Some(cold) = &spec.cold_start {
         since(Generation::V2016, "`cold-start`", cold.span, lab, decoder);
     }
     check_kind(entry, decoder);
-    settings::of_group(spec, lab, decoder);
+    let properties = settings::of_keys(spec, Owner::Group, GROUP, lab, decoder);
     Group {
         name: entry.name.clone(),
         position: decoder.position(entry.span),
@@ -178,14 +179,7 @@ fn group(
             .as_ref()
             .map_or(ColdStart::Always, |keyword| keyword.value),
         locked: spec.locked.as_ref().is_some_and(|locked| locked.value),
-        failover: FailoverPolicy {
-            limit: failover
-                .and_then(|one| one.limit.as_ref())
-                .map(|limit| limit.value.0),
-            within: failover
-                .and_then(|one| one.within.as_ref())
-                .map(|within| within.value.0),
-        },
+        properties,
         failback: failback(spec, &owners, decoder),
         ports: super::software::items(&spec.ports)
             .map(|it| it.value)

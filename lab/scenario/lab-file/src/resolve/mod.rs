@@ -41,7 +41,6 @@ mod quorum;
 mod random;
 mod replicas;
 mod replication;
-mod resiliency;
 mod resource;
 mod resource_kind;
 mod resource_type;

@@ -44,7 +44,6 @@ fn quorum(spec: &ClusterSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Quorum {
             .model
             .as_ref()
             .map_or(derived, |model| model.value.model()),
-        dynamic: given.dynamic.as_ref().map(|dynamic| dynamic.value),
         dynamic_witness: given.dynamic_witness.as_ref().map(|dynamic| dynamic.value),
         lower_priority_node: given
             .lower_priority_node

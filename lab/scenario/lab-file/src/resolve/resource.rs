@@ -4,19 +4,21 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use base::Generation;
+use base::property::Owner;
 use base::restype::{ResourceKind as Kind, keyword};
 
-use super::Names;
 use super::cluster::since;
 use super::group::Users;
 use super::resource_kind::Place;
+use super::{Names, settings};
 use crate::diagnostic::Diagnostic;
-use crate::model::{Checkpoints, Lab, Owners, PollPolicy, Resource, ResourcePolicy, RestartPolicy};
+use crate::model::{Checkpoints, Lab, Owners, Resource};
+use crate::properties::RESOURCE;
 use crate::rule::Rule;
 use crate::source::Span;
 use crate::syntax::{
-    At, Decoder, Entry, GroupSpec, MonitorKeyword, OneOrMany, Period, PolicySpec, PollSpec,
-    ResourceSpec, ResourceType, Text,
+    At, Decoder, Entry, GroupSpec, OneOrMany, Period, PollSpec, ResourceSpec, ResourceType,
+    RestartSpec, Text,
 };
 
 /// The shortest poll interval and PendingTimeout (`conformance/reference.toml`, section 1.1).
@@ -102,9 +104,10 @@ fn resource(
     decoder: &mut Decoder<'_>,
 ) -> Option<Resource> {
     check_properties(entry, decoder);
-    let policy = policy(&entry.value, place.lab, decoder);
+    check_policy(&entry.value, place.lab, decoder);
     let properties = properties(&entry.value, place.lab, decoder);
-    super::settings::of_resource(&entry.value, place.lab, decoder);
+    let common_properties =
+        settings::of_keys(&entry.value, Owner::Resource, RESOURCE, place.lab, decoder);
     let kind = place.kind(entry, users, decoder)?;
     let mount = super::mount::path(&entry.value, &kind, place, users, decoder);
     let depends = entry.value.depends.as_ref();
@@ -116,7 +119,7 @@ fn resource(
         depends: depends.map(|one| one.value.0.clone()).unwrap_or_default(),
         properties,
         memory_bytes: entry.value.memory.as_ref().map(|size| size.value.0),
-        policy,
+        common_properties,
         checkpoints: checkpoints(&entry.value),
     })
 }
@@ -148,7 +151,10 @@ fn properties(spec: &ResourceSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Vec<
     ];
     for (name, given) in by_key {
         let Some((value, span)) = given else { continue };
-        if properties.iter().any(|it| it.0.eq_ignore_ascii_case(name)) {
+        if properties
+            .iter()
+            .any(|(given, _)| given.eq_ignore_ascii_case(name))
+        {
             let message = format!("this key sets {name}, which `properties` sets already");
             decoder.sink.error(Rule::DuplicateKey, span, message);
         }
@@ -156,7 +162,7 @@ fn properties(spec: &ResourceSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> Vec<
     }
     let is_name = spec.of_type() == Some(&ResourceType::BuiltIn(Kind::NetworkName));
     let of_all = lab.directory.as_ref().and_then(|it| it.ttl);
-    let says = |it: &(String, String)| it.0.eq_ignore_ascii_case("HostRecordTTL");
+    let says = |(name, _): &(String, String)| name.eq_ignore_ascii_case("HostRecordTTL");
     if is_name && !properties.iter().any(says) {
         let ttl = of_all.map(|ttl| ("HostRecordTTL".to_owned(), ttl.as_secs().to_string()));
         properties.extend(ttl);
@@ -233,47 +239,21 @@ fn report_missing(
     decoder.sink.report(report.hint(&hint));
 }
 
-fn policy(spec: &ResourceSpec, lab: &Lab, decoder: &mut Decoder<'_>) -> ResourcePolicy {
-    let Some(given) = &spec.policy else {
-        return ResourcePolicy::default();
-    };
-    let restart = given.restart.as_ref().map(|one| RestartPolicy {
-        on_failure: one.on_failure.as_ref().map(|keyword| keyword.value),
-        limit: one.limit.as_ref().map(|limit| limit.value.0),
-        within: one.within.as_ref().map(|within| within.value.0),
-        delay: one.delay.as_ref().map(|delay| delay.value.0),
-        retry_after: one.retry_after.as_ref().map(|retry| retry.value.0),
-    });
+fn check_policy(spec: &ResourceSpec, lab: &Lab, decoder: &mut Decoder<'_>) {
+    let Some(given) = &spec.policy else { return };
     check_minimum(given.pending.as_ref(), TEN_MILLIS, decoder);
     check_minimum(given.deadlock.as_ref(), Duration::from_secs(1), decoder);
-    let policy = ResourcePolicy {
-        restart: restart.unwrap_or_default(),
-        poll: poll(given.poll.as_ref(), TEN_MILLIS, decoder),
-        pending: given.pending.as_ref().map(|pending| pending.value),
-        deadlock: given.deadlock.as_ref().map(|deadlock| deadlock.value),
-        separate_monitor: given
-            .monitor
-            .as_ref()
-            .map(|one| one.value == MonitorKeyword::Separate),
-    };
-    check_retry(given, &policy, lab, decoder);
-    policy
+    check_poll(given.poll.as_ref(), TEN_MILLIS, decoder);
+    if let Some(restart) = &given.restart {
+        check_retry(restart, lab, decoder);
+    }
 }
 
-/// Resolves the poll intervals of a resource or type, and checks that each is at least `min`.
-pub(super) fn poll(
-    given: Option<&PollSpec>,
-    min: Duration,
-    decoder: &mut Decoder<'_>,
-) -> PollPolicy {
-    let mut interval = |every: Option<&At<Duration>>| {
-        check_minimum(every, min, decoder);
-        every.map(|it| it.value)
-    };
-    PollPolicy {
-        looks_alive: interval(given.and_then(|it| it.looks_alive.as_ref())),
-        is_alive: interval(given.and_then(|it| it.is_alive.as_ref())),
-    }
+/// Checks that each poll interval of a resource or type is at least `min`.
+pub(super) fn check_poll(given: Option<&PollSpec>, min: Duration, decoder: &mut Decoder<'_>) {
+    let Some(given) = given else { return };
+    check_minimum(given.looks_alive.as_ref(), min, decoder);
+    check_minimum(given.is_alive.as_ref(), min, decoder);
 }
 
 fn check_minimum(given: Option<&At<Duration>>, min: Duration, decoder: &mut Decoder<'_>) {
@@ -285,30 +265,24 @@ fn check_minimum(given: Option<&At<Duration>>, min: Duration, decoder: &mut Deco
 
 /// Checks that RetryPeriodOnFailure is at least RestartPeriod (`conformance/reference.toml`,
 /// section 1.1).
-fn check_retry(given: &PolicySpec, policy: &ResourcePolicy, lab: &Lab, decoder: &mut Decoder<'_>) {
-    let window = policy
-        .restart
-        .within
-        .unwrap_or(lab.cluster.generation.defaults().restart_period);
+fn check_retry(given: &RestartSpec, lab: &Lab, decoder: &mut Decoder<'_>) {
     // Only an explicit RetryPeriodOnFailure is checked, because the default grows with
     // RestartPeriod.
-    let retry = policy.restart.retry_after.flatten();
-    let span = given.restart.as_ref().map_or(given.span, |restart| {
-        restart
-            .retry_after
-            .as_ref()
-            .map_or(restart.span, |retry| retry.span)
-    });
-    if retry.is_some_and(|retry| retry < window) {
+    let Some(retry) = &given.retry_after else {
+        return;
+    };
+    let default = lab.cluster.generation.defaults().restart_period;
+    let window = given.within.as_ref().map_or(default, |it| it.value.0);
+    if retry.value.0.is_some_and(|delay| delay < window) {
         decoder.sink.report(
             Diagnostic::error(
                 Rule::RetryBeforeWindow,
-                span,
+                retry.span,
                 "`retry-after` is shorter than the restart period",
             )
             .hint(format!(
                 "RetryPeriodOnFailure must be at least RestartPeriod (`within`, default {})",
-                crate::span_text(lab.cluster.generation.defaults().restart_period)
+                crate::span_text(default)
             )),
         );
     }

@@ -2,21 +2,35 @@
 
 use std::time::Duration;
 
+use base::property::Owner;
 use base::restype::{Dll, NAME_MAX, REGISTERED_MAX, invalid_name, keyword};
 
-use crate::model::RegisteredType;
+use super::settings;
+use crate::model::{CommonProperties, Lab, RegisteredType};
+use crate::properties::TYPE;
 use crate::rule::Rule;
-use crate::syntax::{At, ClusterSpec, Decoder, Entry, ResourceType, ResourceTypeSpec, Text};
+use crate::syntax::{
+    At, ClusterSpec, Decoder, Entry, ResourceType, ResourceTypeSpec, ResourceTypes, Text,
+};
 
 /// The shortest poll interval of a resource type (`conformance/reference.toml`, section 1.1).
 const POLL_MIN: Duration = Duration::from_millis(1);
 
-pub(super) fn registered(spec: &ClusterSpec, decoder: &mut Decoder<'_>) -> Vec<RegisteredType> {
+pub(super) fn registered(
+    spec: &ClusterSpec,
+    lab: &Lab,
+    decoder: &mut Decoder<'_>,
+) -> Vec<RegisteredType> {
     let mut types: Vec<RegisteredType> = Vec::new();
-    for entry in spec.resource_types.iter().flat_map(|it| &it.0.entries) {
+    for entry in spec
+        .resource_types
+        .iter()
+        .flat_map(|ResourceTypes(types)| &types.entries)
+    {
+        let properties = settings::of_keys(&entry.value, Owner::Type, TYPE, lab, decoder);
         match refusal(&entry.name, &types) {
             Some((rule, message)) => decoder.sink.error(rule, entry.span, message),
-            None => types.push(resolve(entry, decoder)),
+            None => types.push(resolve(entry, properties, decoder)),
         }
     }
     types
@@ -39,7 +53,11 @@ fn refusal(name: &str, types: &[RegisteredType]) -> Option<(Rule, String)> {
     invalid_name(name).map(|message| (Rule::BadName, message))
 }
 
-fn resolve(entry: &Entry<ResourceTypeSpec>, decoder: &mut Decoder<'_>) -> RegisteredType {
+fn resolve(
+    entry: &Entry<ResourceTypeSpec>,
+    properties: CommonProperties,
+    decoder: &mut Decoder<'_>,
+) -> RegisteredType {
     let (name, spec) = (&entry.name, &entry.value);
     for given in spec.display_name.iter().chain(&spec.dll) {
         if given.value.0.len() > NAME_MAX {
@@ -47,6 +65,7 @@ fn resolve(entry: &Entry<ResourceTypeSpec>, decoder: &mut Decoder<'_>) -> Regist
             decoder.sink.error(Rule::BadValue, given.span, message);
         }
     }
+    super::resource::check_poll(spec.poll.as_ref(), POLL_MIN, decoder);
     let text = |given: &Option<At<Text>>| given.as_ref().map(|it| it.value.0.clone());
     RegisteredType {
         name: name.clone(),
@@ -54,7 +73,7 @@ fn resolve(entry: &Entry<ResourceTypeSpec>, decoder: &mut Decoder<'_>) -> Regist
         dll: text(&spec.dll).unwrap_or_else(|| format!("{}.dll", keyword(name))),
         program: dll_program(spec, decoder).or_else(|| text(&spec.program)),
         position: decoder.position(spec.dll.as_ref().map_or(entry.span, |it| it.span)),
-        poll: super::resource::poll(spec.poll.as_ref(), POLL_MIN, decoder),
+        properties,
     }
 }
 

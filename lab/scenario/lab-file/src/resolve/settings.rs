@@ -1,30 +1,81 @@
-//! Validates the values of Windows properties, whether they come from a key of the lab file or from
-//! `do: set`.
+//! Reads the Windows properties that the keys of a lab file set, and validates the values of
+//! properties, whether they come from a key or from `do: set`.
 //!
 //! Validation uses the same tables as the cluster ([`base::property`]). A value that the Windows
 //! release refuses is an error. The emulator's own limits are checked where the keys are resolved.
 
-mod keys;
 mod step;
 
 use std::time::Duration;
 
 use base::Generation;
-use base::property::{Form, NONE, Property, Unset};
+use base::property::{Form, NONE, Owner, Property, Unset};
+use base::restype::ResourceKind;
 
-pub(super) use keys::{of_cluster, of_group, of_resource};
 pub(super) use step::of_step;
 
 use crate::diagnostic::Diagnostic;
-use crate::model::{Lab, SettingNote};
-use crate::properties::Unit;
+use crate::model::{CommonProperties, CommonProperty, Lab, SettingNote};
+use crate::properties::{Row, Table, Unit};
 use crate::rule::Rule;
 use crate::source::Span;
 use crate::span_text;
-use crate::syntax::Decoder;
+use crate::syntax::{At, Decode, Decoder, KeyValue};
 
 /// The advice for a property that has no effect, wherever it is set.
 pub(super) const REMOVE: &str = "remove it";
+
+/// Validates the keys of an object that `table` pairs with properties, and returns the properties
+/// that the model holds by name.
+pub(super) fn of_keys(
+    spec: &impl Decode,
+    owner: Owner,
+    table: Table,
+    lab: &Lab,
+    decoder: &mut Decoder<'_>,
+) -> CommonProperties {
+    let mut validator = Validator::new(lab, decoder);
+    let mut by_name = Vec::new();
+    for row in table.rows() {
+        let Some(At { value, span }) = spec.value_at(row.key) else {
+            continue;
+        };
+        let Some(property) = in_unit_of(row, value) else {
+            continue;
+        };
+        if !row.has_own_check {
+            // No other resource type has a private property that a numeric key sets.
+            let private = ResourceKind::NetworkName.descriptor().properties;
+            let declared = owner.declared().chain(private);
+            let declared = Vec::from_iter(declared.filter(|it| it.name == row.name));
+            match (row.unit, property.time) {
+                (Unit::Time(millis), Some(time)) => validator.timer(&declared, millis, time, span),
+                _ => validator.key(&declared, Some(property.number.into()), span),
+            }
+        }
+        if !row.has_field {
+            by_name.push(property);
+        }
+    }
+    CommonProperties(by_name)
+}
+
+/// Converts a key's value to its property; `None` if the row is for values of another unit.
+fn in_unit_of(row: &Row, value: KeyValue) -> Option<CommonProperty> {
+    let (number, time) = match (row.unit, value) {
+        (Unit::Count, KeyValue::Count(count)) => (count, None),
+        (Unit::Labels(_), KeyValue::Keyword(word)) => {
+            (row.unit.labelled(word)?.try_into().ok()?, None)
+        }
+        (Unit::Time(millis), KeyValue::Time(time)) => {
+            let count = time.as_millis() / u128::from(millis);
+            (count.try_into().unwrap_or(NONE), Some(time))
+        }
+        _ => return None,
+    };
+    let name = row.name;
+    Some(CommonProperty { name, number, time })
+}
 
 /// Validates settings against the Windows Server release of a lab's cluster.
 pub(super) struct Validator<'d, 's> {

@@ -60,26 +60,26 @@ fn regroup(given: &RegroupSpec, decoder: &mut Decoder<'_>) -> Regroup {
     let (ms, s) = (Duration::from_millis, Duration::from_secs);
     whole_seconds("`opening`", &given.opening, decoder);
     whole_seconds("`stage`", &given.stage, decoder);
+    within(
+        "`tick` must be 50ms to 1s",
+        &given.tick,
+        ms(50)..=s(1),
+        decoder,
+    );
+    within(
+        "`opening` must be 1s to 20s",
+        &given.opening,
+        s(1)..=s(20),
+        decoder,
+    );
+    within(
+        "`stage` must be 2s to 30s",
+        &given.stage,
+        s(2)..=s(30),
+        decoder,
+    );
     let waits = given.wait_for_lost_owner.as_ref();
     Regroup {
-        tick: within(
-            "`tick` must be 50ms to 1s",
-            &given.tick,
-            ms(50)..=s(1),
-            decoder,
-        ),
-        opening: within(
-            "`opening` must be 1s to 20s",
-            &given.opening,
-            s(1)..=s(20),
-            decoder,
-        ),
-        stage: within(
-            "`stage` must be 2s to 30s",
-            &given.stage,
-            s(2)..=s(30),
-            decoder,
-        ),
         halt: within(
             "`halt` must be 100ms to 10s",
             &given.halt,

@@ -9,9 +9,8 @@ use base::NodeState;
 use super::flatten;
 use crate::diagnostic::Diagnostic;
 use crate::model::{
-    Bounds, Claim, EXEC_TIMEOUT, Expectation, Fault, FaultKind, HeartbeatPath, Lab, Mode,
-    NodeChange, NodeClaim, NodeFault, ResourceKind, Selector, Start, Step, StepKind, Timing,
-    Witness,
+    Bounds, Claim, EXEC_TIMEOUT, Expectation, Fault, FaultKind, Lab, Mode, NodeChange, NodeClaim,
+    NodeFault, ResourceKind, Selector, Start, Step, StepKind, Timing, Witness,
 };
 use crate::rule::Rule;
 use crate::span_text;
@@ -37,31 +36,43 @@ pub(crate) fn check(steps: &[Step], lab: &Lab, decoder: &mut Decoder<'_>) {
 /// Returns the minimum time to detect a silent node: heartbeat interval times threshold.
 fn detection(lab: &Lab) -> Duration {
     let defaults = lab.cluster.generation.defaults();
-    let given = &lab.cluster.heartbeat;
-    let (every, missed) = (given.same_subnet.every, given.same_subnet.missed);
-    every.unwrap_or(defaults.same_subnet_delay) * missed.unwrap_or(defaults.same_subnet_threshold)
+    heartbeat_timeout(
+        lab,
+        "SameSubnet",
+        defaults.same_subnet_delay,
+        defaults.same_subnet_threshold,
+    )
+}
+
+/// Multiplies the properties `…Delay` and `…Threshold` of a prefix, given their defaults.
+fn heartbeat_timeout(lab: &Lab, prefix: &str, delay: Duration, threshold: u32) -> Duration {
+    let given = &lab.cluster.properties;
+    let delay = given.time(&format!("{prefix}Delay")).unwrap_or(delay);
+    delay.saturating_mul(
+        given
+            .number(&format!("{prefix}Threshold"))
+            .unwrap_or(threshold),
+    )
 }
 
 /// Returns the longest time to detect a lost node. It is the largest heartbeat timeout that applies
 /// to the lab: same-subnet, cross-subnet (if the lab has routers or several sites) or cross-site
 /// (if it has several sites).
 pub(super) fn longest_detection(lab: &Lab) -> Duration {
-    let (defaults, given) = (lab.cluster.generation.defaults(), &lab.cluster.heartbeat);
-    let time = |path: HeartbeatPath, delay: Duration, threshold: u32| {
-        let every = path.every.unwrap_or(delay);
-        every.saturating_mul(path.missed.unwrap_or(threshold))
-    };
+    let defaults = lab.cluster.generation.defaults();
     let has_sites = lab.sites.len() > 1;
     let cross_subnet = (has_sites || !lab.routers.is_empty()).then(|| {
-        time(
-            given.cross_subnet,
+        heartbeat_timeout(
+            lab,
+            "CrossSubnet",
             defaults.cross_subnet_delay,
             defaults.cross_subnet_threshold,
         )
     });
     let cross_site = has_sites.then(|| {
-        time(
-            given.cross_site,
+        heartbeat_timeout(
+            lab,
+            "CrossSite",
             defaults.cross_site_delay,
             defaults.cross_site_threshold,
         )

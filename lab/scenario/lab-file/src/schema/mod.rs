@@ -3,6 +3,7 @@
 use schemars::generate::SchemaSettings;
 use serde_json::{Map, Value as Json, json};
 
+use crate::properties::Row;
 use crate::spelling::{UNC_PATTERN, WITH_PROPERTIES, private_names};
 use crate::syntax::LabFile;
 
@@ -27,7 +28,7 @@ fn with_properties(mut schema: Json) -> Json {
     }
     for (record, table) in WITH_PROPERTIES {
         let record = &mut definitions[record];
-        for (name, key, _) in table.rows() {
+        for Row { name, key, .. } in table.rows() {
             let about = format!("The same as `{key}`, with the values of Windows.");
             record["properties"][name] = json!({ "description": about });
             let required = record["required"].as_array_mut();

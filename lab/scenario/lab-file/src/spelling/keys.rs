@@ -64,11 +64,13 @@ pub(crate) fn respell_record(node: &mut Node, record: &str, keys: &[KeySpec], fo
 }
 
 fn properties(record: &str) -> impl Iterator<Item = &'static str> {
-    let tables = WITH_PROPERTIES.into_iter().filter(move |it| it.0 == record);
+    let tables = WITH_PROPERTIES
+        .into_iter()
+        .filter(move |(name, _)| *name == record);
     let private = private_names().filter(move |_| record == "ResourceSpec");
     tables
-        .flat_map(|it| it.1.rows())
-        .map(|it| it.0)
+        .flat_map(|(_, table)| table.rows())
+        .map(|it| it.name)
         .chain(private)
 }
 

@@ -107,7 +107,7 @@ pub(super) fn path_of(owner: Owner, name: &str) -> Option<String> {
     let common = Table::of_owner(owner)
         .of(name)
         .next()
-        .map(|it| it.1.to_owned());
+        .map(|it| it.key.to_owned());
     common.or_else(|| private_key(name).filter(|_| owner == Owner::Resource))
 }
 
@@ -132,7 +132,7 @@ fn object(node: &mut Node, owner: Owner, reader: &mut Reader<'_>) {
 /// default.
 fn converted(owner: Owner, name: &str, value: Node, reader: &mut Reader<'_>) -> Option<Node> {
     let table = Table::of_owner(owner);
-    let units = || table.of(name).map(|it| it.2);
+    let units = || table.of(name).map(|it| it.unit);
     let number = value.text().and_then(|text| {
         let labelled = units().find_map(|unit| unit.labelled(text));
         labelled.or_else(|| properties::number(text))
@@ -179,7 +179,7 @@ fn leaves_default(owner: Owner, name: &str) -> bool {
 /// Returns whether an entry sets a count or a time to 0xFFFFFFFF, which has no name of its own.
 pub(crate) fn sets_none(name: &str, value: &Node) -> bool {
     let is_plain = |owner: &Owner| {
-        let units = || Table::of_owner(*owner).of(name).map(|it| it.2);
+        let units = || Table::of_owner(*owner).of(name).map(|it| it.unit);
         matches!(units().last(), Some(Unit::Count | Unit::Time(_)))
             && units().all(|it| it.text(NONE.into()).is_none())
     };
@@ -223,7 +223,10 @@ const OWNERS: [(&str, Table); 5] = [
 
 /// Returns the names of properties that cannot be taken for keys, each once.
 pub(crate) fn property_names() -> BTreeSet<&'static str> {
-    let names = OWNERS.iter().flat_map(|it| it.1.rows()).map(|it| it.0);
+    let names = OWNERS
+        .iter()
+        .flat_map(|(_, table)| table.rows())
+        .map(|it| it.name);
     names.filter(|it| is_camel_case(it)).collect()
 }
 

@@ -14,7 +14,7 @@ use super::number::{Count, Hour, Natural};
 use super::plain::{LunName, Name, ObjectName, Text};
 use super::words::ModelKeyword;
 use super::{At, Objects, OneOrMany, Period, ResourceSpec, ResourceTypes, TypeName};
-use crate::model::{AccessPoint, ColdStart, Priority, Protection};
+use crate::model::{AccessPoint, ColdStart, Priority};
 use crate::yaml::{Node, Value};
 
 record! {
@@ -220,6 +220,14 @@ record! {
         optional intra_cluster: At<Protection>,
     }
     later { "smb" }
+}
+
+/// The value of `security.intra-cluster`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Protection {
+    Clear,
+    Sign,
+    Encrypt,
 }
 
 keywords! {

@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde_json::{Value as Json, json};
@@ -76,6 +77,19 @@ pub(crate) trait Decode: Sized {
     fn paths_to(_key: &str, _depth: usize) -> Vec<String> {
         Vec::new()
     }
+
+    /// Returns the value of the key at a dotted path, if it is given and could be a property's.
+    fn value_at(&self, _path: &str) -> Option<At<KeyValue>> {
+        None
+    }
+}
+
+/// The value of a key that stands for a Windows property.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum KeyValue {
+    Count(u32),
+    Time(Duration),
+    Keyword(&'static str),
 }
 
 /// A YAML scalar, as written.
@@ -155,7 +169,12 @@ pub(crate) trait Plain: Sized + Clone + 'static {
     }
     /// Returns the keyword that a text stands for which [`Self::read`] has refused.
     fn keyword_for(text: &str) -> Option<&'static str> {
-        VALUES.find(text, &Vec::from_iter(Self::words().iter().map(|it| it.0)))
+        let words = Self::words().iter().map(|(keyword, _)| *keyword);
+        VALUES.find(text, &Vec::from_iter(words))
+    }
+    /// Returns the value, if a key of this type can stand for a Windows property.
+    fn key_value(&self) -> Option<KeyValue> {
+        None
     }
 }
 
@@ -167,6 +186,13 @@ pub(crate) struct At<T> {
 }
 
 impl<T: Plain> Decode for At<T> {
+    fn value_at(&self, _path: &str) -> Option<At<KeyValue>> {
+        Some(At {
+            value: self.value.key_value()?,
+            span: self.span,
+        })
+    }
+
     fn decode(node: &Node, decoder: &mut Decoder<'_>) -> Option<Self> {
         let Value::Scalar { text, quoted } = &node.value else {
             decoder.wrong_structure(node, &T::what(), T::instead_of_structure());
@@ -318,7 +344,7 @@ pub(crate) type Objects<T> = Named<T, true>;
 
 impl<T: Decode, const OBJECTS: bool> Decode for Named<T, OBJECTS> {
     fn respell(node: &mut Node) {
-        node.entries_mut().for_each(|it| T::respell(&mut it.1));
+        node.entries_mut().for_each(|(_, value)| T::respell(value));
     }
 
     fn paths_to(key: &str, depth: usize) -> Vec<String> {

@@ -59,6 +59,14 @@ macro_rules! record {
                 crate::syntax::unknown_key::paths_in(Self::KEYS, fields, key, depth)
             }
 
+            fn value_at(&self, path: &str) -> Option<crate::syntax::At<crate::syntax::KeyValue>> {
+                let (key, below) = path.split_once('.').unwrap_or((path, ""));
+                match Self::KEYS.iter().find(|it| it.is(key))?.field {
+                    $(stringify!($field) => self.$field.as_ref()?.value_at(below),)+
+                    _ => None,
+                }
+            }
+
             fn respell(node: &mut crate::yaml::Node) {
                 let forms = [$($(<$forms as crate::syntax::forms::Forms>::forms(),)+)?];
                 crate::spelling::respell_record(node, stringify!($record), Self::KEYS, &forms);
@@ -160,6 +168,13 @@ macro_rules! keywords {
             fn words() -> &'static [(&'static str, &'static str)] {
                 &[$(($keyword, $doc),)+]
             }
+
+            fn key_value(&self) -> Option<crate::syntax::KeyValue> {
+                $(if *self == $value {
+                    return Some(crate::syntax::KeyValue::Keyword($keyword));
+                })+
+                None
+            }
         }
     };
 }
@@ -169,6 +184,7 @@ macro_rules! text_form {
     (
         $type:ty, $id:literal, $what:literal, $pattern:literal, $read:expr
         $(, ranges: $ranges:literal)?
+        $(, key_value: $convert:expr)?
     ) => {
         impl crate::syntax::decode::Plain for $type {
             fn what() -> String {
@@ -176,6 +192,10 @@ macro_rules! text_form {
             }
             $(fn takes_ranges() -> bool {
                 $ranges
+            })?
+            $(fn key_value(&self) -> Option<crate::syntax::KeyValue> {
+                let convert: fn(Self) -> crate::syntax::KeyValue = $convert;
+                Some(convert(*self))
             })?
             fn schema_id() -> std::borrow::Cow<'static, str> {
                 $id.into()

@@ -46,10 +46,10 @@ pub(crate) use acceptance::{AcceptanceFile, AcceptedSpec, LeftOutSpec};
 pub(crate) use ask::{AnswerSpec, AskSpec};
 pub(crate) use cluster::{
     AfterSpec, ClusterSpec, DiskArbitrationSpec, FailbackKeyword, FailbackSpec, GroupSpec,
-    HeartbeatPathSpec, QuorumSpec, RegroupSpec, ResiliencyKeyword, WitnessSpec,
+    HeartbeatPathSpec, Protection, QuorumSpec, RegroupSpec, WitnessSpec,
 };
 pub(crate) use decode::{
-    At, Decode, Decoder, Entry, Named, Objects, OneOrMany, Plain, Problem, Scalar,
+    At, Decode, Decoder, Entry, KeyValue, Named, Objects, OneOrMany, Plain, Problem, Scalar,
 };
 pub(crate) use deferred::Deferred;
 pub(crate) use directory::{AccountSpec, DirectoryOrNone, DirectorySpec, DnsSpec};
@@ -70,7 +70,7 @@ pub(crate) use replication::{ReplicationMode, ReplicationSpec, Takeover};
 pub(crate) use request::OperationSpec;
 #[cfg(test)]
 pub(crate) use request::to_json;
-pub(crate) use resource::{PolicySpec, PollSpec, ResourceSpec};
+pub(crate) use resource::{PollSpec, ResourceSpec, RestartSpec};
 pub(crate) use resource_type::{ResourceType, ResourceTypeSpec, ResourceTypes, TypeName};
 pub(crate) use scenario::{
     FaultSpec, ForEachSpec, ImpairmentSpec, NicKeyword, PartitionSpec, PathSpec, RepeatSpec,
@@ -83,6 +83,6 @@ pub(crate) use services::{BuiltInService, ServicesSpec};
 pub(crate) use storage::{ArrayKind, ArraySpec, EndpointKeyword, EndpointSpec, ExternalChapSpec};
 pub(crate) use subject::SubjectFile;
 pub(crate) use words::{
-    DirectoryKeyword, InvariantSet, ModelKeyword, MonitorKeyword, PublishKeyword, UpdatesKeyword,
+    DirectoryKeyword, InvariantSet, ModelKeyword, PublishKeyword, UpdatesKeyword,
 };
 pub(crate) use workload::{TargetKeyword, WorkloadSpec};

@@ -6,7 +6,7 @@ use std::borrow::Cow;
 use base::Generation;
 use serde_json::{Value as Json, json};
 
-use super::decode::{Plain, Problem, Scalar};
+use super::decode::{KeyValue, Plain, Problem, Scalar};
 use crate::rule::Rule;
 use crate::spelling::VALUES;
 
@@ -15,6 +15,9 @@ use crate::spelling::VALUES;
 pub(crate) struct Natural(pub(crate) u32);
 
 impl Plain for Natural {
+    fn key_value(&self) -> Option<KeyValue> {
+        Some(KeyValue::Count(self.0))
+    }
     fn what() -> String {
         "a whole number".to_owned()
     }
@@ -37,6 +40,9 @@ const NATURAL_MAX: u32 = 1_000_000;
 pub(crate) struct Count(pub(crate) u32);
 
 impl Plain for Count {
+    fn key_value(&self) -> Option<KeyValue> {
+        Some(KeyValue::Count(self.0))
+    }
     fn what() -> String {
         Natural::what()
     }
@@ -194,6 +200,9 @@ fn of_decimal(text: &str) -> Option<u64> {
 const EXACT_MAX: f64 = 9_007_199_254_740_992.0;
 
 impl Plain for bool {
+    fn key_value(&self) -> Option<KeyValue> {
+        Some(KeyValue::Keyword(if *self { "true" } else { "false" }))
+    }
     fn keyword_for(text: &str) -> Option<&'static str> {
         VALUES.find(text, &["true", "false"])
     }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use base::quantity::{self, QuantityError};
 
-use super::decode::{Plain, Problem, Scalar};
+use super::decode::{KeyValue, Plain, Problem, Scalar};
 use super::macros::text_form;
 use crate::model::Probability;
 use crate::rule::Rule;
@@ -15,7 +15,8 @@ text_form!(
     "Duration",
     "a duration such as 500ms, 90s, 3m, 1h or 7d",
     r"^([0-9]+(\.[0-9]{1,3})?(ms|s|m|h|d))+( *[*/] *[1-9][0-9]{0,3})?$",
-    read_duration
+    read_duration,
+    key_value: KeyValue::Time
 );
 
 /// Parses a duration, optionally multiplied or divided by a whole number, as in `${var.t} / 2`.
@@ -191,7 +192,8 @@ text_form!(
     |text| match text.to_lowercase().as_str() {
         "forever" => Ok(Self(Self::FOREVER)),
         _ => read_duration_or_zero(text).map(Self),
-    }
+    },
+    key_value: |Self(time)| KeyValue::Time(time)
 );
 
 /// A timer that Windows shows in seconds, so that its unit may be left out.
@@ -240,7 +242,8 @@ text_form!(
     |text| match text.to_lowercase().as_str() {
         "never" => Ok(Self(None)),
         _ => read_duration_or_zero(text).map(|duration| Self(Some(duration))),
-    }
+    },
+    key_value: |Self(time)| time.map_or(KeyValue::Keyword("never"), KeyValue::Time)
 );
 
 /// Formats a duration in the notation of lab files, such as `90s`.

@@ -8,9 +8,8 @@ use super::number::{Count, Natural};
 use super::plain::{AnyScalar, Dependency, LunName, ObjectName, ResourceName, Text};
 use super::quantity::{ByteSize, Period, Retry};
 use super::software::UserName;
-use super::words::{MonitorKeyword, PublishKeyword};
+use super::words::{MonitorKeyword, OnFailure, PublishKeyword};
 use super::{At, OneOrMany, Pairs, ReplicaSpec, ResourceType, TypeName};
-use crate::model::OnFailure;
 use crate::source::Span;
 
 record! {

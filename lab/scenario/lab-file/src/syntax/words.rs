@@ -7,7 +7,7 @@ use super::macros::keywords;
 use super::number::VariableType;
 use crate::model::{
     AccessPoint, BackendKind, BlockSize, Clock, Expose, Invariant, Keep, Level, LunFormat,
-    NetbiosMode, NetworkRole, NodeKind, OnFailure, Priority, ReportFormat, ReservationSupport,
+    NetbiosMode, NetworkRole, NodeKind, Priority, ReportFormat, ReservationSupport,
 };
 
 keywords! {
@@ -87,6 +87,14 @@ keywords! {
         "no-auto-start" => Self::NoAutoStart, "Priority 0: does not come online by itself.";
     }
     later {}
+}
+
+/// The value of `on-failure`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum OnFailure {
+    DoNothing,
+    Restart,
+    RestartThenFailover,
 }
 
 keywords! {

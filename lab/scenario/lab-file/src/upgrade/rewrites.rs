@@ -302,20 +302,14 @@ impl<'t> Edits<'t> {
             return;
         };
         for resource in lab.cluster.groups.iter().flat_map(|it| &it.resources) {
-            let (node, restart) = (
-                self.find(&self.values, resource.position),
-                resource.policy.restart,
-            );
-            self.add(
-                node.filter(|_| restart.within.is_none()),
-                "RestartPeriod",
-                "900000",
-            );
-            self.add(
-                node.filter(|_| restart.retry_after.is_none()),
-                "RetryPeriodOnFailure",
-                "3600000",
-            );
+            let node = self.find(&self.values, resource.position);
+            for (name, value) in [
+                ("RestartPeriod", "900000"),
+                ("RetryPeriodOnFailure", "3600000"),
+            ] {
+                let is_omitted = resource.common_properties.number(name).is_none();
+                self.add(node.filter(|_| is_omitted), name, value);
+            }
         }
         let timeouts = [
             ("ClusSvcHangTimeout", 60),

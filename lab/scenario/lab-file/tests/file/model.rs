@@ -87,8 +87,14 @@ fn a_node_takes_from_its_profile_and_the_defaults_what_it_does_not_say_itself() 
 #[test]
 fn times_of_a_regroup_are_read_and_a_challenge_lasts_two_looks_at_the_reservation() {
     let cluster = lab(EVERYTHING).cluster;
-    assert_eq!(cluster.regroup.tick, Some(Duration::from_millis(100)));
-    assert_eq!(cluster.regroup.opening, Some(Duration::from_secs(2)));
+    assert_eq!(
+        cluster.properties.time("ClusSvcRegroupTickInMilliseconds"),
+        Some(Duration::from_millis(100))
+    );
+    assert_eq!(
+        cluster.properties.time("ClusSvcRegroupOpeningTimeout"),
+        Some(Duration::from_secs(2))
+    );
     assert_eq!(cluster.regroup.halt, Some(Duration::from_millis(500)));
     let challenge = cluster.disk_arbitration.challenge;
     assert_eq!(challenge, Some(Duration::from_secs(4)));
@@ -147,24 +153,24 @@ fn groups_keep_the_order_of_the_file_and_their_templates_are_filled() {
 #[test]
 fn what_the_file_leaves_out_stays_open_for_the_generation() {
     let lab = lab(TWO_NODES);
-    let policy = lab.group("fs1").expect("it is there").resources[0].policy;
-    assert_eq!(policy.restart.limit, None);
-    assert_eq!(lab.cluster.heartbeat.same_subnet.every, None);
+    let policy = &lab.group("fs1").expect("it is there").resources[0].common_properties;
+    assert_eq!(policy.number("RestartThreshold"), None);
+    assert_eq!(lab.cluster.properties.time("SameSubnetDelay"), None);
     assert_eq!(lab.cluster.service_restart, None);
     let given = lab_policy();
-    assert_eq!(given.restart.limit, Some(2));
+    assert_eq!(given.number("RestartThreshold"), Some(2));
     assert_eq!(
-        given.restart.retry_after,
-        Some(Some(Duration::from_secs(3_600)))
+        given.time("RetryPeriodOnFailure"),
+        Some(Duration::from_secs(3_600))
     );
 }
 
-fn lab_policy() -> lab_file::model::ResourcePolicy {
+fn lab_policy() -> lab_file::model::CommonProperties {
     let lab = lab(LADDER);
     let work = lab
         .group("app")
         .and_then(|group| group.resource("work").cloned());
-    work.expect("the ladder has a worker").policy
+    work.expect("the ladder has a worker").common_properties
 }
 
 #[test]

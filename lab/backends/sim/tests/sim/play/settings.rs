@@ -2,7 +2,7 @@
 
 use base::property::NONE;
 use lab_file::model::Lab;
-use lab_file::properties::{CLUSTER, GROUP, NETWORK, RESOURCE, Unit};
+use lab_file::properties::{CLUSTER, GROUP, NETWORK, RESOURCE, Row, Unit};
 use lab_file::{Rule, Severity};
 use lab_report::report::{RunReport, Verdict};
 use sim::{Options, play};
@@ -54,7 +54,7 @@ fn keys_and_steps_take_what_the_cluster_takes() {
     // These depend on another property, or on the type of the resource.
     let apart = ["Failback", "RestartPeriod", "RetryPeriod", "HostRecordTTL"];
     for (object, table) in objects {
-        for (name, _, unit) in table.rows() {
+        for Row { name, unit, .. } in table.rows() {
             if !matches!(unit, Unit::Count | Unit::Time(_))
                 || apart.iter().any(|it| name.contains(it))
             {

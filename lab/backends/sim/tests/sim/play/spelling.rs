@@ -1,7 +1,7 @@
 //! The words of Windows in lab files mean what the cluster means by them.
 
 use lab_file::model::{Failback, Lab};
-use lab_file::properties::{CLUSTER, GROUP, NETWORK, NODE, RESOURCE, Unit};
+use lab_file::properties::{CLUSTER, GROUP, NETWORK, NODE, RESOURCE, Row, Unit};
 use lab_report::report::Verdict;
 use sim::{Options, play};
 
@@ -59,7 +59,7 @@ fn the_cluster_has_each_property_as_the_file_gives_it() {
         ),
     ];
     for (mark, table, of) in objects {
-        for (name, _, unit) in table.rows() {
+        for Row { name, unit, .. } in table.rows() {
             let value = match (*name, unit) {
                 // These have tests of their own below, or are no property of this object.
                 (
@@ -209,7 +209,10 @@ nodes: { n2: { NodeWeight: 0 } }
 Cluster: { heartbeat: { SameSubnet: { missed: 7 } }, groups: { web: { Priority: 3000 } } }";
     let checked = lab_file::check_among("upper", &[("upper", upper), ("lower", &lower)]);
     let lab = checked.lab.unwrap();
-    assert_eq!(lab.cluster.heartbeat.same_subnet.missed, Some(7));
+    assert_eq!(
+        lab.cluster.properties.number("SameSubnetThreshold"),
+        Some(7)
+    );
     assert_eq!(
         lab.cluster.groups[0].priority,
         lab_file::model::Priority::High

@@ -10,7 +10,7 @@ use base::restype::ResourceKind;
 use super::{REMOVE, Validator, why_invalid};
 use crate::model::{Action, Ending};
 use crate::nearest::nearest;
-use crate::properties::{Table, Unit, value_of};
+use crate::properties::{Row, Table, Unit, value_of};
 use crate::resolve::Selecting;
 use crate::rule::Rule;
 use crate::source::Span;
@@ -138,8 +138,8 @@ impl Validator<'_, '_> {
         let is_short = matches!((property.form, number), (Form::Dword { min, .. }, Some(number))
             if (1..u64::from(min)).contains(&number));
         let mut keys = Table::of_owner(owner).of(property.name);
-        match keys.find(|it| is_short && matches!(it.2, Unit::Time(_))) {
-            Some((_, key, _)) => {
+        match keys.find(|it| is_short && matches!(it.unit, Unit::Time(_))) {
+            Some(Row { key, .. }) => {
                 let advice = format!(
                     "a running cluster does not accept a shorter time; try the key `{key}`"
                 );
