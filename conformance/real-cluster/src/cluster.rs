@@ -17,9 +17,9 @@ use crate::dialect;
 use crate::environment::{Channel, Clock, Environment, Network, Request};
 use crate::error::Error;
 use crate::look::{Look, Program, Records, Setup};
-use crate::operation::{Member, RemoteOperation, Turn, Verify};
+use crate::operation::{FaultProbe, Member, NodeAction, RemoteOperation};
 use crate::polls::{POLL_MAX, Polls};
-use crate::roles::Manual;
+use crate::roles::ManualStep;
 pub(crate) use objects::NO_EVENTS;
 
 /// The timeout of a command; it is long because stopping a service waits for its groups.
@@ -297,7 +297,7 @@ impl Cluster {
 
     /// Returns those of the nodes that answer within a second.
     pub(crate) fn answering(&mut self, mut nodes: Vec<Member>) -> Vec<Member> {
-        let ask = |it: &Member| RemoteOperation::Verify(it.clone(), Verify::Power);
+        let ask = |it: &Member| RemoteOperation::Verify(it.clone(), FaultProbe::Power);
         nodes.retain(|it| self.begin(&ask(it), None).is_ok());
         let end = self.clock.now() + QUICK_MAX;
         let answer = |it: &Member| self.receive(&it.alias, Channel::Main, end, Timestamp::NEVER);
@@ -328,7 +328,7 @@ impl Cluster {
         let answer = self.receive(alias, *channel, until, limit)?;
         if matches!(
             operation,
-            RemoteOperation::Node(_, Turn::PowerOff | Turn::Reboot)
+            RemoteOperation::Node(_, NodeAction::PowerOff | NodeAction::Reboot)
         ) {
             self.environment.close(alias, Channel::Watch, None);
             self.away.insert(alias.clone());
@@ -352,7 +352,7 @@ impl Cluster {
             .or(through)
             .or(self.speaker.as_deref());
         let (alias, channel) = match operation {
-            RemoteOperation::Manual(Manual { on: None, .. }) => ("", Channel::Local),
+            RemoteOperation::Manual(ManualStep { on: None, .. }) => ("", Channel::Local),
             _ if operation.is_hook() => (alias.ok_or_else(no_member)?, Channel::Local),
             _ => (alias.ok_or_else(no_member)?, Channel::Main),
         };

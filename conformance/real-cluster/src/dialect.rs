@@ -5,7 +5,7 @@ use lab_file::{ClusterKind, RealCluster};
 use remote_sessions::Agent;
 
 use crate::look::{Look, Records, Setup};
-use crate::operation::{RemoteOperation, Turn};
+use crate::operation::{NodeAction, RemoteOperation};
 use crate::pacemaker::Pacemaker;
 use crate::unfit;
 use crate::windows::Windows;
@@ -75,14 +75,16 @@ pub(crate) fn command(operation: &RemoteOperation, file: &RealCluster) -> Result
             .as_ref()
             .map_or_else(|| it.text.clone(), |_| of(file).run_line(&it.text)));
     }
-    let RemoteOperation::Node(node, turn @ (Turn::PowerOff | Turn::PowerOn)) = operation else {
+    let RemoteOperation::Node(node, turn @ (NodeAction::PowerOff | NodeAction::PowerOn)) =
+        operation
+    else {
         let lacks = || unfit("it needs a property, policy or order that only Windows has");
         return of(file).command(operation, file).ok_or_else(lacks);
     };
     let hooks = file.hooks.as_ref();
     let hooks = hooks.ok_or_else(|| unfit("it takes a node's power, which needs `hooks`"))?;
     let hook = match turn {
-        Turn::PowerOff => &hooks.power_off,
+        NodeAction::PowerOff => &hooks.power_off,
         _ => &hooks.power_on,
     };
     // The hook's quoting of `{node}` is unknown, so allow only characters that need none.

@@ -15,9 +15,10 @@ pub use remote_sessions::Answer;
 
 pub use crate::look::Records;
 pub use crate::operation::{
-    Files, Flag, Member, Object, Own, Property, RemoteOperation, Turn, Verify,
+    FaultProbe, Member, NodeAction, Object, Own, Property, RecorderFiles, RecorderFlag,
+    RemoteOperation,
 };
-pub use crate::roles::{FailedOn, Manual, Placement, Role, RoleCommand, RoleKind};
+pub use crate::roles::{FailedOn, ManualStep, Placement, Role, RoleCommand, RoleKind};
 pub use crate::spare::SpareCommand;
 pub use crate::states::State;
 pub use network::Network;

@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 use lab_file::May;
 use serde::{Deserialize, Serialize};
 
-use crate::roles::{FailedOn, Manual, Placement, Role, RoleCommand, RoleKind};
+use crate::roles::{FailedOn, ManualStep, Placement, Role, RoleCommand, RoleKind};
 use crate::spare::SpareCommand;
 
 const PREFIX: &str = "la-";
@@ -76,7 +76,7 @@ pub struct Property {
 /// An action on a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Turn {
+pub enum NodeAction {
     Pause,
     Drain,
     /// Drains it, and returns when that has ended.
@@ -101,7 +101,7 @@ pub enum Turn {
 /// A file whose presence makes the recording resource misbehave.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Flag {
+pub enum RecorderFlag {
     /// LooksAlive fails.
     LooksAlive,
     /// IsAlive fails.
@@ -112,7 +112,7 @@ pub enum Flag {
     Hang,
 }
 
-impl std::fmt::Display for Flag {
+impl std::fmt::Display for RecorderFlag {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "{self:?}")
     }
@@ -121,12 +121,12 @@ impl std::fmt::Display for Flag {
 /// An operation on the files of the recording resource on one node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Files {
+pub enum RecorderFiles {
     Install,
     /// Removes the script and all records, if they are there.
     Uninstall,
     /// Replaces the flags of a resource.
-    Flags(Own, Vec<Flag>),
+    Flags(Own, Vec<RecorderFlag>),
     /// Removes all flags, so that hung calls return.
     Release,
     /// Reads the node's clock and the calls of a resource, skipping this many calls at the start.
@@ -136,7 +136,7 @@ pub enum Files {
 /// A probe of a node that shows whether a fault is in effect.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Verify {
+pub enum FaultProbe {
     /// Answers at once, if the node has power.
     Power,
     /// Answers with a text that changes when the node boots.
@@ -172,8 +172,8 @@ pub enum RemoteOperation {
         resource: Own,
         policy: Vec<(String, String)>,
     },
-    Recorder(Member, Files),
-    Verify(Member, Verify),
+    Recorder(Member, RecorderFiles),
+    Verify(Member, FaultProbe),
     RemoveResource(Own),
     /// Sets a resource's dependencies: it needs one provider of each list.
     Dependencies(Own, Vec<Vec<Own>>),
@@ -194,14 +194,14 @@ pub enum RemoteOperation {
     SwitchGroup(Own, bool),
     SwitchResource(Own, bool),
     Fail(Own),
-    Node(Member, Turn),
+    Node(Member, NodeAction),
     Role(Role, RoleCommand),
     Spare(Option<Member>, SpareCommand),
     /// Removes the constraints by which Pacemaker has moved roles.
     Unpin,
-    Manual(Manual),
+    Manual(ManualStep),
     /// An entry of the ledger that cancels a manual undo, which must not run twice.
-    Undone(Manual),
+    Undone(ManualStep),
     /// An entry of the ledger that cancels an earlier one, whose change is over.
     Done(Box<Self>),
     /// An entry of the ledger that says how a step has left a role. If that has changed, somebody
@@ -239,8 +239,10 @@ impl RemoteOperation {
                 Object::Group(_) | Object::Resource(_) => May::OwnGroups,
                 Object::Cluster | Object::Node(_) | Object::Type(_) => May::Settings,
             },
-            Self::Node(_, Turn::Kill) => May::KillService,
-            Self::Node(_, Turn::Reboot | Turn::PowerOff | Turn::PowerOn) => May::Reboot,
+            Self::Node(_, NodeAction::Kill) => May::KillService,
+            Self::Node(_, NodeAction::Reboot | NodeAction::PowerOff | NodeAction::PowerOn) => {
+                May::Reboot
+            }
             Self::Node(..) => May::StopService,
             Self::Expire { .. } | Self::Cut { .. } | Self::Reconnect { .. } => May::Partition,
             Self::Role(..) | Self::Unpin | Self::Manual(_) | Self::Failed(_) | Self::Found(_) => {
@@ -260,7 +262,7 @@ impl RemoteOperation {
 
     /// Returns whether the operation may cost nodes their membership.
     pub(crate) fn disturbs(&self) -> bool {
-        use Turn::{Kill, PowerOff, Reboot, Stop, StopCluster};
+        use NodeAction::{Kill, PowerOff, Reboot, Stop, StopCluster};
         matches!(
             self,
             Self::Manual(_)
@@ -274,19 +276,19 @@ impl RemoteOperation {
         Some(match self.clone() {
             Self::AddGroup(group) => Self::Discard(group),
             Self::Spare(_, it) => Self::Spare(None, it.opposite()?),
-            Self::Manual(it) => Self::Manual(Manual {
+            Self::Manual(it) => Self::Manual(ManualStep {
                 text: it.undo?,
                 undo: None,
                 ..it
             }),
-            Self::Node(node, Turn::Pause | Turn::Drain | Turn::DrainAndWait) => {
-                Self::Node(node, Turn::Unpause)
+            Self::Node(node, NodeAction::Pause | NodeAction::Drain | NodeAction::DrainAndWait) => {
+                Self::Node(node, NodeAction::Unpause)
             }
-            Self::Node(node, Turn::Stop) => Self::Node(node, Turn::Start),
-            Self::Node(node, Turn::PowerOff) => Self::Node(node, Turn::PowerOn),
+            Self::Node(node, NodeAction::Stop) => Self::Node(node, NodeAction::Start),
+            Self::Node(node, NodeAction::PowerOff) => Self::Node(node, NodeAction::PowerOn),
             Self::Cut { node, rule, .. } => Self::Reconnect { node, rule },
-            Self::Recorder(node, Files::Flags(resource, _)) => {
-                Self::Recorder(node, Files::Flags(resource, Vec::new()))
+            Self::Recorder(node, RecorderFiles::Flags(resource, _)) => {
+                Self::Recorder(node, RecorderFiles::Flags(resource, Vec::new()))
             }
             _ => return None,
         })
@@ -298,16 +300,16 @@ impl RemoteOperation {
     pub(crate) fn undone_by(&self, before: Option<String>, members: &[Member]) -> Vec<Self> {
         match self.clone() {
             Self::Expire { node, rule } => return vec![Self::Reconnect { node, rule }],
-            Self::Recorder(node, Files::Install) => {
-                return vec![Self::Recorder(node, Files::Uninstall)];
+            Self::Recorder(node, RecorderFiles::Install) => {
+                return vec![Self::Recorder(node, RecorderFiles::Uninstall)];
             }
-            Self::Recorder(node, _) => return vec![Self::Recorder(node, Files::Release)],
+            Self::Recorder(node, _) => return vec![Self::Recorder(node, RecorderFiles::Release)],
             _ => {}
         }
         let restore = self.overwrites().cloned().zip(before);
         let restore = restore.map(|(property, value)| Self::Restore(property, value));
         let disturbed = members.iter().filter(|_| self.disturbs());
-        let revive = disturbed.map(|it| Self::Node(it.clone(), Turn::Start));
+        let revive = disturbed.map(|it| Self::Node(it.clone(), NodeAction::Start));
         revive.chain(restore).chain(self.opposite()).collect()
     }
 
@@ -316,12 +318,12 @@ impl RemoteOperation {
         match self {
             Self::Node(
                 _,
-                Turn::Pause
-                | Turn::Drain
-                | Turn::DrainAndWait
-                | Turn::FailBack
-                | Turn::Resume
-                | Turn::Unpause,
+                NodeAction::Pause
+                | NodeAction::Drain
+                | NodeAction::DrainAndWait
+                | NodeAction::FailBack
+                | NodeAction::Resume
+                | NodeAction::Unpause,
             ) => None,
             Self::Manual(it) => it.on.as_ref(),
             Self::Spare(node, _) => node.as_ref(),
@@ -339,7 +341,7 @@ impl RemoteOperation {
     pub(crate) fn migrates(&self) -> bool {
         matches!(
             self,
-            Self::Node(_, Turn::DrainAndWait | Turn::FailBack)
+            Self::Node(_, NodeAction::DrainAndWait | NodeAction::FailBack)
                 | Self::Role(
                     Role {
                         kind: RoleKind::Guest,
@@ -384,7 +386,7 @@ impl RemoteOperation {
     /// node or group. Services stop and start in the order that the case gives.
     fn goes_with(&self, other: &Self) -> bool {
         let is_alike = match (self, other) {
-            (Self::Node(_, Turn::Stop | Turn::Start) | Self::Spare(..), _) => false,
+            (Self::Node(_, NodeAction::Stop | NodeAction::Start) | Self::Spare(..), _) => false,
 
             (Self::Node(_, turn), Self::Node(_, other)) => turn == other,
             _ => std::mem::discriminant(self) == std::mem::discriminant(other),
@@ -396,7 +398,10 @@ impl RemoteOperation {
 
     /// Returns whether a power hook (the user's command on this machine) performs the operation.
     pub(crate) fn is_hook(&self) -> bool {
-        matches!(self, Self::Node(_, Turn::PowerOff | Turn::PowerOn))
+        matches!(
+            self,
+            Self::Node(_, NodeAction::PowerOff | NodeAction::PowerOn)
+        )
     }
 }
 

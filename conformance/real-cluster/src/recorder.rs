@@ -12,7 +12,7 @@ use conformance::Call;
 
 use crate::cluster::{Cluster, Looks};
 use crate::look::{Look, Program};
-use crate::operation::{Files, Member, RemoteOperation};
+use crate::operation::{Member, RecorderFiles, RemoteOperation};
 use crate::script::Script;
 
 const ENTRIES: [EntryName; 7] = [
@@ -52,7 +52,7 @@ impl Recordings {
                 let skipped = self.0.get(&key(node)).map_or(0, |it| it.read);
                 RemoteOperation::Recorder(
                     (*member).clone(),
-                    Files::Calls(resource.clone(), skipped),
+                    RecorderFiles::Calls(resource.clone(), skipped),
                 )
             };
             let replies = cluster.run_each(&nodes.iter().map(read).collect::<Vec<_>>());

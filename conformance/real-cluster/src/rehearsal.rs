@@ -14,7 +14,7 @@ use conformance::{
 };
 use lab_file::ClusterKind;
 
-use crate::operation::{RemoteOperation, Turn};
+use crate::operation::{NodeAction, RemoteOperation};
 use crate::script::{FORMS_NONE, Script};
 use crate::survey::Survey;
 use crate::undo::in_order;
@@ -197,7 +197,7 @@ impl Rehearsal {
         for operation in operations {
             let is_off = matches!(
                 operation,
-                RemoteOperation::Node(_, Turn::PowerOff | Turn::Reboot)
+                RemoteOperation::Node(_, NodeAction::PowerOff | NodeAction::Reboot)
             );
             self.forecast.power_offs += usize::from(is_off);
             let place = operation.place().map_or("a member", |it| &it.alias);

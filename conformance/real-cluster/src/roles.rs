@@ -77,7 +77,7 @@ pub struct FailedOn {
 
 /// A command of the user's, or an instruction for the operator.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Manual {
+pub struct ManualStep {
     pub text: String,
     pub is_command: bool,
     /// The node that runs the command, instead of this machine.

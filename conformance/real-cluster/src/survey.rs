@@ -109,18 +109,18 @@ fn record(findings: &[Finding]) {
 }
 
 fn take(cluster: &mut Cluster, paused: Paused) -> (Vec<Finding>, Option<Survey>) {
-    let (mut findings, mut told) = (Vec::new(), Vec::new());
+    let (mut findings, mut reports) = (Vec::new(), Vec::new());
     for (alias, answers) in cluster.describe() {
         let needs = format!("{alias} as a member that answers");
         let node = answers
             .map_err(String::from)
-            .and_then(|(look, setup)| Told::of(alias, look, setup));
-        let missing = node.map(|it| told.push(it)).err();
+            .and_then(|(look, setup)| MemberReport::of(alias, look, setup));
+        let missing = node.map(|it| reports.push(it)).err();
         let why = missing.as_deref().unwrap_or_default();
         let remedy = advice(cluster.file.kind, cluster.file.transport, why);
         findings.push(Finding::new(needs, missing, remedy));
     }
-    let mut holders = told.iter().map(|it| it.setup.holder.trim());
+    let mut holders = reports.iter().map(|it| it.setup.holder.trim());
     let other = holders.find(|it| !it.is_empty() && *it != cluster.holder);
     if let Some(other) = other.filter(|_| !cluster.file.may.is_empty()) {
         let missing = Some(lock::held_by(other));
@@ -134,20 +134,20 @@ fn take(cluster: &mut Cluster, paused: Paused) -> (Vec<Finding>, Option<Survey>)
             None,
         );
     }
-    let survey = Survey::of(&cluster.file, told);
+    let survey = Survey::of(&cluster.file, reports);
     findings.extend(survey.iter().flat_map(|it| it.findings(paused)));
     (findings, survey)
 }
 
 /// A member's status report and configuration.
-struct Told {
+struct MemberReport {
     id: u32,
     member: Member,
     look: Look,
     setup: Setup,
 }
 
-impl Told {
+impl MemberReport {
     fn of(alias: String, look: Look, setup: Result<Setup, Error>) -> Result<Self, String> {
         let none = || {
             format!("{} is not a member. {}", look.host, look.why)
@@ -170,26 +170,29 @@ impl Told {
 }
 
 impl Survey {
-    fn of(file: &RealCluster, mut told: Vec<Told>) -> Option<Self> {
-        told.sort_by_key(|it| it.id);
-        let first = told.first().filter(|_| told.len() == file.nodes.len())?;
-        let records = |it: &Told| (it.member.alias.clone(), it.setup.records);
+    fn of(file: &RealCluster, mut reports: Vec<MemberReport>) -> Option<Self> {
+        reports.sort_by_key(|it| it.id);
+        let first = reports
+            .first()
+            .filter(|_| reports.len() == file.nodes.len())?;
+        let records = |it: &MemberReport| (it.member.alias.clone(), it.setup.records);
         let any = |problem: fn(&Setup) -> &Option<String>| {
-            let of = |it: &Told| {
+            let of = |it: &MemberReport| {
                 Some(format!(
                     "{}: {}",
                     it.member.alias,
                     problem(&it.setup).as_ref()?
                 ))
             };
-            told.iter()
+            reports
+                .iter()
                 .filter_map(of)
                 .reduce(|all, it| format!("{all}; {it}"))
         };
-        let known = told.iter().filter(|it| !it.setup.version.is_empty());
+        let known = reports.iter().filter(|it| !it.setup.version.is_empty());
         Some(Self {
             file: file.clone(),
-            members: told.iter().map(|it| it.member.clone()).collect(),
+            members: reports.iter().map(|it| it.member.clone()).collect(),
             setup: Setup {
                 no_firewall: any(|it| &it.no_firewall),
                 no_logon: any(|it| &it.no_logon),
@@ -197,7 +200,7 @@ impl Survey {
             },
             look: first.look.clone(),
             reports: BTreeMap::new(),
-            records: told.iter().map(records).collect(),
+            records: reports.iter().map(records).collect(),
             versions: known
                 .map(|it| (it.member.name.clone(), it.setup.version.clone()))
                 .collect(),

@@ -16,7 +16,7 @@ use crate::hazards::weakness;
 use crate::journal::Journal;
 use crate::look::{Adapter, Held, Look, Setup};
 use crate::observer::Observer;
-use crate::operation::{Member, Object, Own, Property, RemoteOperation, Turn};
+use crate::operation::{Member, NodeAction, Object, Own, Property, RemoteOperation};
 use crate::pacemaker::Pacemaker;
 use crate::script::Script;
 use crate::states::State;
@@ -257,7 +257,7 @@ fn a_ledger_cut_off_anywhere_owes_what_was_begun_and_power_comes_first() {
     };
     let restore = |value: &str| RemoteOperation::Restore(property.clone(), value.into());
     let (on, discard) = (
-        RemoteOperation::Node(member(1), Turn::PowerOn),
+        RemoteOperation::Node(member(1), NodeAction::PowerOn),
         RemoteOperation::Discard(Own::group("app")),
     );
     let written = [restore("1000"), on.clone(), restore("250"), discard.clone()];

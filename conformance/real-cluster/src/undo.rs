@@ -21,7 +21,7 @@ use crate::environment::Environment;
 use crate::error::Error;
 use crate::guard;
 use crate::journal::{self, Identity, Journal};
-use crate::operation::{Files, Member, RemoteOperation};
+use crate::operation::{Member, RecorderFiles, RemoteOperation};
 use crate::roles::FailedOn;
 use crate::services::Services;
 use crate::spare::SpareCommand;
@@ -315,7 +315,7 @@ fn is_outdated_by(known: &RemoteOperation, newer: &RemoteOperation) -> bool {
 fn is_last(operation: &RemoteOperation) -> bool {
     matches!(
         operation,
-        RemoteOperation::Recorder(_, Files::Uninstall)
+        RemoteOperation::Recorder(_, RecorderFiles::Uninstall)
             | RemoteOperation::Spare(_, SpareCommand::AssertNameGone { .. })
     )
 }

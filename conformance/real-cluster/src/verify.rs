@@ -13,7 +13,7 @@ use lab_file::ClusterKind;
 
 use crate::cluster::{Cluster, Looks};
 use crate::error::Error;
-use crate::operation::{Member, Own, RemoteOperation, Turn, Verify, batches};
+use crate::operation::{FaultProbe, Member, NodeAction, Own, RemoteOperation, batches};
 use crate::survey::Survey;
 
 /// How long a node may still answer after its power-off hook has returned.
@@ -73,7 +73,9 @@ impl Faults {
                     "the fault was not injected: it {complaint}"
                 )));
             }
-            if let RemoteOperation::Node(node, Turn::PowerOff | Turn::Reboot) = operation {
+            if let RemoteOperation::Node(node, NodeAction::PowerOff | NodeAction::Reboot) =
+                operation
+            {
                 self.note_boot(cluster, node)?;
             }
         }
@@ -91,7 +93,7 @@ impl Faults {
             match operation.clone() {
                 RemoteOperation::Node(node, turn) => {
                     self.note(&node.alias, turn, cluster);
-                    off.extend(Some(node).filter(|_| turn == Turn::PowerOff));
+                    off.extend(Some(node).filter(|_| turn == NodeAction::PowerOff));
                 }
                 RemoteOperation::Cut { node, rule, from } => self.rules.push(Rule {
                     node,
@@ -191,18 +193,18 @@ impl Faults {
             })
     }
 
-    fn note(&mut self, alias: &str, turn: Turn, cluster: &Cluster) {
+    fn note(&mut self, alias: &str, turn: NodeAction, cluster: &Cluster) {
         let alias = alias.to_owned();
         self.down.remove(&alias);
         match turn {
-            Turn::PowerOff => drop(self.off.insert(alias)),
-            Turn::PowerOn | Turn::Reboot => {
+            NodeAction::PowerOff => drop(self.off.insert(alias)),
+            NodeAction::PowerOn | NodeAction::Reboot => {
                 self.off.remove(&alias);
                 self.started.insert(alias, cluster.clock.now());
             }
-            Turn::Stop => drop(self.stopped.insert(alias)),
-            Turn::StopCluster => self.stopped.extend(cluster.aliases()),
-            Turn::Start => drop(self.stopped.remove(&alias)),
+            NodeAction::Stop => drop(self.stopped.insert(alias)),
+            NodeAction::StopCluster => self.stopped.extend(cluster.aliases()),
+            NodeAction::Start => drop(self.stopped.remove(&alias)),
             _ => {}
         }
     }
@@ -241,7 +243,7 @@ impl Faults {
         for rule in self.rules.iter_mut().filter(|it| due(it)) {
             if !cluster.away.contains(&rule.node.alias) {
                 rule.is_checked = true;
-                let verify = Verify::Cut(rule.name.clone(), rule.from.clone());
+                let verify = FaultProbe::Cut(rule.name.clone(), rule.from.clone());
                 checks.push(RemoteOperation::Verify(rule.node.clone(), verify));
             }
         }
@@ -285,7 +287,7 @@ fn still_on(alias: &str) -> Error {
 
 fn boot(cluster: &mut Cluster, node: &Member) -> Result<String, Error> {
     cluster
-        .run_all(&[RemoteOperation::Verify(node.clone(), Verify::Boot)])
+        .run_all(&[RemoteOperation::Verify(node.clone(), FaultProbe::Boot)])
         .and_then(Error::check)
         .map_err(|why| Error::Hindered(why.into()))
 }

@@ -9,7 +9,7 @@ use lab_backend::machines;
 use lab_session::Session;
 use lab_session::operation::Underway;
 use real_cluster::environment::{
-    Member, RemoteOperation, Role, RoleCommand, RoleKind, Turn, Verify,
+    FaultProbe, Member, NodeAction, RemoteOperation, Role, RoleCommand, RoleKind,
 };
 
 use crate::status::role_name;
@@ -88,7 +88,7 @@ impl Command {
             RemoteOperation::Node(node, turn) => command
                 .parts
                 .extend(of_node(session, node, *turn).map(Part::Operate)),
-            RemoteOperation::Verify(node, Verify::Boot) => {
+            RemoteOperation::Verify(node, FaultProbe::Boot) => {
                 command.output = session
                     .world()
                     .machine(id(session, node))
@@ -96,7 +96,7 @@ impl Command {
                     .boots
                     .to_string();
             }
-            RemoteOperation::Verify(node, Verify::Cut(..))
+            RemoteOperation::Verify(node, FaultProbe::Cut(..))
                 if !firewalls.rules.contains_key(&node.name) =>
             {
                 command.error = Some("the firewall rule is not active".to_owned());
@@ -260,7 +260,7 @@ fn of_role(session: &Session, role: &Role, command: &RoleCommand) -> Vec<Part> {
 }
 
 /// Acts on a node's machine, or returns the operation for the cluster.
-fn of_node(session: &mut Session, member: &Member, turn: Turn) -> Option<Operation> {
+fn of_node(session: &mut Session, member: &Member, turn: NodeAction) -> Option<Operation> {
     let (id, node) = (id(session, member), member.name.clone());
     let resume = |node, failback| Operation::ResumeNode {
         node,
@@ -270,19 +270,23 @@ fn of_node(session: &mut Session, member: &Member, turn: Turn) -> Option<Operati
     let is_paused = session.observer().node(id).state == NodeState::Paused;
     let world = session.world_mut();
     match turn {
-        Turn::Pause => return Some(Operation::PauseNode { node }),
-        Turn::Drain | Turn::DrainAndWait => return Some(Operation::DrainNode { node, to: None }),
-        Turn::Resume => return Some(resume(node, false)),
-        Turn::FailBack => return Some(resume(node, true)),
-        Turn::Unpause => return is_paused.then(|| resume(node, false)),
-        Turn::Stop | Turn::StopCluster => return Some(Operation::StopNodes { nodes: vec![node] }),
-        Turn::Start if world.live().contains(id) => {}
-        Turn::Start => machines::start(world, id),
-        Turn::Readmit => machines::start_with(world, id, base::StartMode::ClearQuarantine),
-        Turn::Kill => machines::kill_service(world, id),
-        Turn::Reboot => machines::reboot(world, id),
-        Turn::PowerOff => machines::power_off(world, id),
-        Turn::PowerOn => machines::power_on(world, id),
+        NodeAction::Pause => return Some(Operation::PauseNode { node }),
+        NodeAction::Drain | NodeAction::DrainAndWait => {
+            return Some(Operation::DrainNode { node, to: None });
+        }
+        NodeAction::Resume => return Some(resume(node, false)),
+        NodeAction::FailBack => return Some(resume(node, true)),
+        NodeAction::Unpause => return is_paused.then(|| resume(node, false)),
+        NodeAction::Stop | NodeAction::StopCluster => {
+            return Some(Operation::StopNodes { nodes: vec![node] });
+        }
+        NodeAction::Start if world.live().contains(id) => {}
+        NodeAction::Start => machines::start(world, id),
+        NodeAction::Readmit => machines::start_with(world, id, base::StartMode::ClearQuarantine),
+        NodeAction::Kill => machines::kill_service(world, id),
+        NodeAction::Reboot => machines::reboot(world, id),
+        NodeAction::PowerOff => machines::power_off(world, id),
+        NodeAction::PowerOn => machines::power_on(world, id),
     }
     None
 }

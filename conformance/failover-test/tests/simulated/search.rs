@@ -8,7 +8,7 @@ use std::time::Duration;
 use base::{Rng, Timestamp};
 use import::PlanClient;
 use lab_report::report::Verdict;
-use real_cluster::environment::{RemoteOperation, RoleCommand, Turn};
+use real_cluster::environment::{NodeAction, RemoteOperation, RoleCommand};
 
 use crate::cluster::LATENCY;
 use crate::surprise::{self, Surprise};
@@ -89,7 +89,10 @@ impl Outcome {
     fn is_near_fault(&self, at: Timestamp) -> bool {
         self.truth.commands.iter().any(|(sent, it)| {
             use RemoteOperation::{Cut, Node};
-            let is_fault = matches!(it, Cut { .. } | Node(_, Turn::Reboot | Turn::PowerOff));
+            let is_fault = matches!(
+                it,
+                Cut { .. } | Node(_, NodeAction::Reboot | NodeAction::PowerOff)
+            );
             is_fault && (*sent - DETECTION..*sent + FAULT).contains(&at)
         })
     }
@@ -181,7 +184,8 @@ impl Outcome {
             let mut commands = self.truth.commands.iter().filter(|_| self.record.is_none());
             let repair = commands.find(|(at, command)| {
                 use RemoteOperation::{Node, Reconnect};
-                *at > it.period.from && matches!(command, Node(_, Turn::PowerOn) | Reconnect { .. })
+                *at > it.period.from
+                    && matches!(command, Node(_, NodeAction::PowerOn) | Reconnect { .. })
             });
             let ends = it.period.to.into_iter().chain(repair.map(|it| it.0));
             ends.fold(self.plan_ended_at, Ord::min) <= it.period.from + limit
@@ -254,7 +258,7 @@ impl Outcome {
             earlier.rfind(|it| matches!(&it.1, RemoteOperation::Node(it, _) if it.name == node));
         matches!(
             last,
-            Some((_, RemoteOperation::Node(_, Turn::DrainAndWait)))
+            Some((_, RemoteOperation::Node(_, NodeAction::DrainAndWait)))
         )
     }
 

@@ -6,7 +6,7 @@ use base::{GroupId, Period, Timestamp};
 use lab_backend::observation::Observer;
 use lab_backend::{Backend, CORE_GROUP};
 use lab_player::RoleOutage;
-use real_cluster::environment::{RemoteOperation, RoleCommand, Turn};
+use real_cluster::environment::{NodeAction, RemoteOperation, RoleCommand};
 
 use crate::status::role_name;
 use crate::surprise::Surprise;
@@ -92,7 +92,7 @@ impl Truth {
             matches!(
                 it.1,
                 RemoteOperation::Role(_, RoleCommand::Restore { .. })
-                    | RemoteOperation::Node(_, Turn::Unpause)
+                    | RemoteOperation::Node(_, NodeAction::Unpause)
             )
         });
         first.map(|it| it.0)

@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 use remote_sessions::{Answer, Session, Sessions};
 
 use super::hook::Hook;
-use super::{Channel, Environment, Manual, RemoteOperation, Request, Turn};
+use super::{Channel, Environment, ManualStep, NodeAction, RemoteOperation, Request};
 use crate::dialect::{self, Locking};
 use crate::pacemaker::forecast;
 
@@ -68,7 +68,7 @@ impl Network {
     fn start_here(&self, node: &str, request: Request<'_>) -> Result<Option<Hook>, String> {
         let name = match request {
             Request::Line(line) => return Hook::start("`check`", node, line).map(Some),
-            Request::Operation(RemoteOperation::Manual(Manual {
+            Request::Operation(RemoteOperation::Manual(ManualStep {
                 text,
                 is_command: false,
                 ..
@@ -76,8 +76,8 @@ impl Network {
                 let _no_terminal = writeln!(std::io::stderr(), "\n>>> Now: {text}\n");
                 return Ok(None);
             }
-            Request::Operation(RemoteOperation::Node(_, Turn::PowerOff)) => "power-off",
-            Request::Operation(RemoteOperation::Node(_, Turn::PowerOn)) => "power-on",
+            Request::Operation(RemoteOperation::Node(_, NodeAction::PowerOff)) => "power-off",
+            Request::Operation(RemoteOperation::Node(_, NodeAction::PowerOn)) => "power-on",
             _ => "`by`",
         };
         Hook::start(name, node, &self.command(request)?).map(Some)

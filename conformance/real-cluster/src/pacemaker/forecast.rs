@@ -5,7 +5,7 @@ use super::{Pacemaker, word};
 use crate::dialect::Dialect;
 use crate::error::Error;
 use crate::look::{Held, Look};
-use crate::operation::{RemoteOperation, Turn};
+use crate::operation::{NodeAction, RemoteOperation};
 use crate::roles::RoleCommand;
 use crate::states::State;
 
@@ -31,10 +31,11 @@ pub(crate) fn command(steps: &[Vec<RemoteOperation>], file: &lab_file::RealClust
 fn simulated(operation: &RemoteOperation, file: &lab_file::RealCluster) -> Option<String> {
     use RemoteOperation::{Node, Role, Unpin};
     match operation {
-        Node(node, Turn::Stop | Turn::Kill | Turn::Reboot | Turn::PowerOff) => {
-            Some(format!("simulate --node-down {}", word(&node.name)))
-        }
-        Node(node, Turn::Start | Turn::PowerOn) => {
+        Node(
+            node,
+            NodeAction::Stop | NodeAction::Kill | NodeAction::Reboot | NodeAction::PowerOff,
+        ) => Some(format!("simulate --node-down {}", word(&node.name))),
+        Node(node, NodeAction::Start | NodeAction::PowerOn) => {
             Some(format!("simulate --node-up {}", word(&node.name)))
         }
         Role(role, RoleCommand::Switch(resource, on)) => {
@@ -49,7 +50,13 @@ fn simulated(operation: &RemoteOperation, file: &lab_file::RealCluster) -> Optio
             "{{ {} || true; }}",
             Pacemaker.command(operation, file)?
         )),
-        Node(_, Turn::DrainAndWait | Turn::FailBack | Turn::Resume | Turn::Unpause)
+        Node(
+            _,
+            NodeAction::DrainAndWait
+            | NodeAction::FailBack
+            | NodeAction::Resume
+            | NodeAction::Unpause,
+        )
         | Role(_, RoleCommand::Move(_))
         | Unpin => Pacemaker.command(operation, file),
         _ => None,

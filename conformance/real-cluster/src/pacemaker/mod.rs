@@ -12,7 +12,7 @@ use remote_sessions::Agent;
 use crate::dialect::{Dialect, Locking, Remedy};
 use crate::lock::LOCK_TIME;
 use crate::look::{Look, Records, Setup};
-use crate::operation::{Files, Flag, Own, RemoteOperation, Turn, Verify};
+use crate::operation::{FaultProbe, NodeAction, Own, RecorderFiles, RecorderFlag, RemoteOperation};
 use crate::roles::RoleCommand;
 
 const AGENT: &str = concat!(
@@ -162,46 +162,48 @@ fn recorder(group: &Own, resource: &Own, policy: &[(String, String)]) -> Option<
     ))
 }
 
-fn files(what: &Files) -> Option<String> {
+fn files(what: &RecorderFiles) -> Option<String> {
     Some(match what {
-        Files::Install => "install_recorder".to_owned(),
-        Files::Uninstall => "uninstall_recorder".to_owned(),
+        RecorderFiles::Install => "install_recorder".to_owned(),
+        RecorderFiles::Uninstall => "uninstall_recorder".to_owned(),
         // A failure of LooksAlive alone cannot be emulated: in Pacemaker any failed monitor fails
         // the resource, without a second check.
-        Files::Flags(_, flags) if *flags == [Flag::LooksAlive] => return None,
-        Files::Flags(resource, flags) => {
+        RecorderFiles::Flags(_, flags) if *flags == [RecorderFlag::LooksAlive] => return None,
+        RecorderFiles::Flags(resource, flags) => {
             let flags = flags.iter().map(|it| format!(" {it}"));
             format!("set_flags {}{}", word(resource), flags.collect::<String>())
         }
-        Files::Release => "release".to_owned(),
-        Files::Calls(resource, skip) => format!("read_calls {} {skip}", word(resource)),
+        RecorderFiles::Release => "release".to_owned(),
+        RecorderFiles::Calls(resource, skip) => format!("read_calls {} {skip}", word(resource)),
     })
 }
 
-fn verify(what: &Verify) -> String {
+fn verify(what: &FaultProbe) -> String {
     match what {
-        Verify::Power => "true".to_owned(),
-        Verify::Boot => "boot".to_owned(),
-        Verify::Stopped => "stopped".to_owned(),
-        Verify::Cut(rule, _) => format!("is_cut {}", word(rule)),
+        FaultProbe::Power => "true".to_owned(),
+        FaultProbe::Boot => "boot".to_owned(),
+        FaultProbe::Stopped => "stopped".to_owned(),
+        FaultProbe::Cut(rule, _) => format!("is_cut {}", word(rule)),
     }
 }
 
-fn turn(node: &str, turn: Turn) -> Option<String> {
+fn turn(node: &str, turn: NodeAction) -> Option<String> {
     let standby = format!("crm_attribute --node {node} --name standby");
     Some(match turn {
-        Turn::Drain => format!("{standby} --update on"),
-        Turn::DrainAndWait => format!("{standby} --update on && settle 30m"),
-        Turn::FailBack | Turn::Resume | Turn::Unpause => format!("{standby} --delete"),
-        Turn::Stop => "systemctl stop pacemaker corosync && stopped".to_owned(),
-        Turn::Start => "start_services".to_owned(),
-        Turn::Pause
-        | Turn::StopCluster
-        | Turn::Readmit
-        | Turn::Kill
-        | Turn::Reboot
-        | Turn::PowerOff
-        | Turn::PowerOn => return None,
+        NodeAction::Drain => format!("{standby} --update on"),
+        NodeAction::DrainAndWait => format!("{standby} --update on && settle 30m"),
+        NodeAction::FailBack | NodeAction::Resume | NodeAction::Unpause => {
+            format!("{standby} --delete")
+        }
+        NodeAction::Stop => "systemctl stop pacemaker corosync && stopped".to_owned(),
+        NodeAction::Start => "start_services".to_owned(),
+        NodeAction::Pause
+        | NodeAction::StopCluster
+        | NodeAction::Readmit
+        | NodeAction::Kill
+        | NodeAction::Reboot
+        | NodeAction::PowerOff
+        | NodeAction::PowerOn => return None,
     })
 }
 

@@ -9,7 +9,7 @@ use lab_session::claims::Mismatch;
 use super::{RealTarget, RoleState, RollbackStep};
 use crate::error::Error;
 use crate::look::{Hindrance, Look};
-use crate::operation::{RemoteOperation, Turn};
+use crate::operation::{NodeAction, RemoteOperation};
 use crate::roles::Placement;
 use crate::services::Services;
 use crate::states::{NodeStatus, State};
@@ -80,10 +80,10 @@ impl RealTarget<'_> {
             entries.extend(now.map(|it| RemoteOperation::Left(Placement::of(it))));
         }
         let is_over = |it: &RemoteOperation| match it {
-            RemoteOperation::Node(node, Turn::Unpause) => {
+            RemoteOperation::Node(node, NodeAction::Unpause) => {
                 look.state_of(&node.name) == NodeStatus::Up
             }
-            RemoteOperation::Node(_, Turn::Start | Turn::PowerOn) => {
+            RemoteOperation::Node(_, NodeAction::Start | NodeAction::PowerOn) => {
                 self.planned.leaving.is_empty()
             }
             _ => false,

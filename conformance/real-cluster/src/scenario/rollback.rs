@@ -12,7 +12,7 @@ use super::effects::Effect;
 use super::sight::BLIND_MIN;
 use crate::error::Error;
 use crate::look::Look;
-use crate::operation::{RemoteOperation, Turn};
+use crate::operation::{NodeAction, RemoteOperation};
 use crate::polls::Polls;
 use crate::roles::RoleCommand;
 use crate::services::Services;
@@ -262,8 +262,8 @@ impl RealTarget<'_> {
                 }
             }
             RemoteOperation::Role(role, _) => format!("clear the failures of {}", role.name),
-            RemoteOperation::Node(node, Turn::Unpause) => format!("resume {}", node.name),
-            RemoteOperation::Node(node, Turn::PowerOn) => format!("power {} on", node.name),
+            RemoteOperation::Node(node, NodeAction::Unpause) => format!("resume {}", node.name),
+            RemoteOperation::Node(node, NodeAction::PowerOn) => format!("power {} on", node.name),
             RemoteOperation::Node(node, _) => format!("start the cluster service of {}", node.name),
             RemoteOperation::Reconnect { node, .. } => {
                 format!("end the partition at {}", node.name)

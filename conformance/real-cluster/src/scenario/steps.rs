@@ -15,8 +15,8 @@ use lab_file::model::{
 use super::Binding;
 use super::effects::Effect;
 use crate::dialect;
-use crate::operation::{Member, RemoteOperation, Turn};
-use crate::roles::Manual;
+use crate::operation::{Member, NodeAction, RemoteOperation};
+use crate::roles::ManualStep;
 
 /// The owner of each role.
 pub type Owners = BTreeMap<GroupId, NodeId>;
@@ -54,7 +54,7 @@ impl Job {
         let line = |it: &RemoteOperation| {
             let place = match (it, it.place().or(it.sql_host())) {
                 (
-                    RemoteOperation::Manual(Manual {
+                    RemoteOperation::Manual(ManualStep {
                         is_command: false, ..
                     }),
                     _,
@@ -269,7 +269,7 @@ impl<'b> Translator<'b> {
             None => vec![None],
         };
         let manual = |on| {
-            RemoteOperation::Manual(Manual {
+            RemoteOperation::Manual(ManualStep {
                 text: fill(&means.text),
                 is_command: means.is_command,
                 on,
@@ -363,10 +363,10 @@ impl<'b> Translator<'b> {
     fn node_fault(&mut self, nodes: NodeSet, fault: &NodeFault) -> Result<Job, String> {
         let (turn, returns, is_sudden) = match fault {
             NodeFault::PowerOn => return Ok(self.power_on(nodes)),
-            NodeFault::PowerOff => (Some(Turn::PowerOff), false, true),
-            NodeFault::Reboot => (Some(Turn::Reboot), true, false),
-            NodeFault::StopService => (Some(Turn::Stop), false, false),
-            NodeFault::KillService => (Some(Turn::Kill), true, true),
+            NodeFault::PowerOff => (Some(NodeAction::PowerOff), false, true),
+            NodeFault::Reboot => (Some(NodeAction::Reboot), true, false),
+            NodeFault::StopService => (Some(NodeAction::Stop), false, false),
+            NodeFault::KillService => (Some(NodeAction::Kill), true, true),
             NodeFault::Crash => (None, true, true),
             NodeFault::Pause => (None, false, true),
             NodeFault::ShutDown => (None, false, false),
@@ -389,17 +389,18 @@ impl<'b> Translator<'b> {
         match ended.operations.is_empty() {
             true => Job {
                 is_repair: true,
-                ..self.on_nodes(nodes, Some(Turn::PowerOn), Effect::Back(nodes))
+                ..self.on_nodes(nodes, Some(NodeAction::PowerOn), Effect::Back(nodes))
             },
             false => ended,
         }
     }
 
-    fn on_nodes(&self, nodes: NodeSet, turn: Option<Turn>, effect: Effect) -> Job {
+    fn on_nodes(&self, nodes: NodeSet, turn: Option<NodeAction>, effect: Effect) -> Job {
         // Otherwise an earlier move would bring its role back when the node returns.
         let unpin = turn
             .filter(|it| {
-                self.binding.survey.file.kind == ClusterKind::Pacemaker && *it == Turn::DrainAndWait
+                self.binding.survey.file.kind == ClusterKind::Pacemaker
+                    && *it == NodeAction::DrainAndWait
             })
             .map(|_| RemoteOperation::Unpin);
         let operations = self

@@ -5,7 +5,7 @@ use conformance::{Observation, Refusal};
 use lab_file::model::{Action, ObjectKind, Operation, PropertyValue, Selector, StartOption};
 
 use super::{Operations, Script, groups, never, of_networks};
-use crate::operation::{Object, Own, RemoteOperation, Turn, Verify};
+use crate::operation::{FaultProbe, NodeAction, Object, Own, RemoteOperation};
 use crate::unfit;
 
 /// Properties that are never set, even to test a refusal, because they would change the quorum.
@@ -49,16 +49,16 @@ impl Script {
         seen: &Observation,
     ) -> Operations {
         match operation {
-            Operation::PauseNode { .. } => self.turn(nodes, Turn::Pause, seen),
-            Operation::DrainNode { .. } => self.turn(nodes, Turn::Drain, seen),
+            Operation::PauseNode { .. } => self.turn(nodes, NodeAction::Pause, seen),
+            Operation::DrainNode { .. } => self.turn(nodes, NodeAction::Drain, seen),
             Operation::ResumeNode {
                 failback: false, ..
-            } => self.turn(nodes, Turn::Resume, seen),
+            } => self.turn(nodes, NodeAction::Resume, seen),
             Operation::StopNodes { .. } => self.stop(nodes, seen),
             Operation::StartNodes {
                 option: Some(StartOption::Plain),
                 ..
-            } => self.turn(nodes, Turn::Start, seen),
+            } => self.turn(nodes, NodeAction::Start, seen),
             Operation::StartNodes { .. } => {
                 Err(never("starts a node with a switch such as ForceQuorum"))
             }
@@ -107,7 +107,12 @@ impl Script {
         }
     }
 
-    pub(super) fn turn(&self, nodes: &Selector, turn: Turn, seen: &Observation) -> Operations {
+    pub(super) fn turn(
+        &self,
+        nodes: &Selector,
+        turn: NodeAction,
+        seen: &Observation,
+    ) -> Operations {
         let nodes = self.picked(nodes, seen)?.into_iter();
         Ok(nodes.map(|it| RemoteOperation::Node(it, turn)).collect())
     }
@@ -119,13 +124,13 @@ impl Script {
         let is_whole = seen.nodes.keys().all(|node| seen.up(node));
         match picked.as_slice() {
             [first, _, ..] if is_whole && picked.len() == self.survey.members.len() => {
-                let stop = RemoteOperation::Node(first.clone(), Turn::StopCluster);
+                let stop = RemoteOperation::Node(first.clone(), NodeAction::StopCluster);
                 let verify = picked
                     .into_iter()
-                    .map(|it| RemoteOperation::Verify(it, Verify::Stopped));
+                    .map(|it| RemoteOperation::Verify(it, FaultProbe::Stopped));
                 Ok([stop].into_iter().chain(verify).collect())
             }
-            _ => self.turn(nodes, Turn::Stop, seen),
+            _ => self.turn(nodes, NodeAction::Stop, seen),
         }
     }
 

@@ -4,7 +4,7 @@ use conformance::{Observation, Refusal};
 use lab_file::model::{FaultKind, NodeFault, Partition, ResourceFault, Selector, Sides, UpDown};
 
 use super::{Operations, Script, never};
-use crate::operation::{Member, Own, RemoteOperation, Turn};
+use crate::operation::{Member, NodeAction, Own, RemoteOperation};
 use crate::survey::Survey;
 use crate::{spare, unfit};
 
@@ -115,12 +115,12 @@ impl Survey {
     }
 }
 
-fn turn(fault: &NodeFault) -> Result<Turn, Refusal> {
+fn turn(fault: &NodeFault) -> Result<NodeAction, Refusal> {
     match fault {
-        NodeFault::PowerOff => Ok(Turn::PowerOff),
-        NodeFault::Reboot => Ok(Turn::Reboot),
-        NodeFault::StopService => Ok(Turn::Stop),
-        NodeFault::KillService => Ok(Turn::Kill),
+        NodeFault::PowerOff => Ok(NodeAction::PowerOff),
+        NodeFault::Reboot => Ok(NodeAction::Reboot),
+        NodeFault::StopService => Ok(NodeAction::Stop),
+        NodeFault::KillService => Ok(NodeAction::Kill),
         NodeFault::Database(_) => Err(never("damages the cluster database")),
         _ => Err(no_such_fault()),
     }

@@ -5,7 +5,7 @@ use lab_file::model::{ResourceFault, Selector};
 
 use super::faults::no_such_fault;
 use super::{Operations, Script};
-use crate::operation::{Files, Flag, Own, RemoteOperation};
+use crate::operation::{Own, RecorderFiles, RecorderFlag, RemoteOperation};
 use crate::unfit;
 
 impl Script {
@@ -18,7 +18,7 @@ impl Script {
         policy: Vec<RemoteOperation>,
     ) -> Vec<RemoteOperation> {
         let mut operations = match self.recorders.is_empty() {
-            true => self.on_all_nodes(&Files::Install),
+            true => self.on_all_nodes(&RecorderFiles::Install),
             false => Vec::new(),
         };
         let resource = Own::resource(group, name);
@@ -49,12 +49,12 @@ impl Script {
         // Set the IsAlive flag first, so that it is in place for the IsAlive that follows a failed
         // LooksAlive.
         let answers = [
-            (Flag::IsAlive, health.is_alive),
-            (Flag::LooksAlive, health.looks_alive),
+            (RecorderFlag::IsAlive, health.is_alive),
+            (RecorderFlag::LooksAlive, health.looks_alive),
         ];
         let failing = answers.into_iter().filter(|(_, healthy)| !healthy);
         let flags = failing.map(|(flag, _)| flag).collect();
-        self.allowed(self.on_all_nodes(&Files::Flags(resource.clone(), flags)))
+        self.allowed(self.on_all_nodes(&RecorderFiles::Flags(resource.clone(), flags)))
     }
 
     /// Returns the operations that make a resource fail or hang on the node where it runs.
@@ -66,17 +66,17 @@ impl Script {
         seen: &Observation,
     ) -> Operations {
         let flag = match fault {
-            ResourceFault::Fail => Flag::Broken,
-            ResourceFault::Hang => Flag::Hang,
+            ResourceFault::Fail => RecorderFlag::Broken,
+            ResourceFault::Hang => RecorderFlag::Hang,
             _ => return Err(no_such_fault()),
         };
-        let flags = Files::Flags(Own::resource(group, name), vec![flag]);
+        let flags = RecorderFiles::Flags(Own::resource(group, name), vec![flag]);
         let owner = self.picked(&Selector::OwnerOf(group.to_owned()), seen)?;
         let set = |node| RemoteOperation::Recorder(node, flags.clone());
         Ok(owner.into_iter().map(set).collect())
     }
 
-    fn on_all_nodes(&self, what: &Files) -> Vec<RemoteOperation> {
+    fn on_all_nodes(&self, what: &RecorderFiles) -> Vec<RemoteOperation> {
         let nodes = self.survey.members.iter();
         nodes
             .map(|it| RemoteOperation::Recorder(it.clone(), what.clone()))

@@ -10,7 +10,9 @@ use super::{ALL, member, two_nodes};
 use crate::cluster::{Cluster, Looks};
 use crate::guard::admit;
 use crate::look::Look;
-use crate::operation::{Files, Flag, Object, Own, Property, RemoteOperation, Turn, batches};
+use crate::operation::{
+    NodeAction, Object, Own, Property, RecorderFiles, RecorderFlag, RemoteOperation, batches,
+};
 use crate::script::Script;
 use crate::undo::in_order;
 use crate::verify::Faults;
@@ -71,8 +73,8 @@ fn nodes_lose_power_at_one_moment_and_stop_in_order() {
             .map(Vec::len)
             .collect::<Vec<_>>()
     };
-    assert_eq!(sizes(Turn::PowerOff), [2, 1]);
-    assert_eq!(sizes(Turn::Stop), [1, 1, 1]);
+    assert_eq!(sizes(NodeAction::PowerOff), [2, 1]);
+    assert_eq!(sizes(NodeAction::Stop), [1, 1, 1]);
 }
 
 #[test]
@@ -80,19 +82,19 @@ fn a_script_is_released_before_its_group_goes_and_removed_after_it() {
     let (group, files) = (Own::group("app"), |it| {
         RemoteOperation::Recorder(member(1), it)
     });
-    let hang = Files::Flags(Own::resource("app", "script"), vec![Flag::Hang]);
+    let hang = RecorderFiles::Flags(Own::resource("app", "script"), vec![RecorderFlag::Hang]);
     let done = [
         RemoteOperation::AddGroup(group.clone()),
-        files(Files::Install),
+        files(RecorderFiles::Install),
         files(hang),
     ];
     let owed = in_order(done.iter().flat_map(|it| it.undone_by(None, &[])).collect());
     assert_eq!(
         owed,
         [
-            files(Files::Release),
+            files(RecorderFiles::Release),
             RemoteOperation::Discard(group),
-            files(Files::Uninstall)
+            files(RecorderFiles::Uninstall)
         ]
     );
 }
@@ -110,19 +112,19 @@ fn a_node_whose_ssh_would_not_come_back_keeps_its_power() {
         )
     };
     assert!(
-        before(Turn::PowerOff)
+        before(NodeAction::PowerOff)
             .unwrap_err()
             .to_string()
             .contains("Set-Service sshd")
     );
     assert!(
-        before(Turn::Reboot)
+        before(NodeAction::Reboot)
             .unwrap_err()
             .to_string()
             .contains("Set-Service sshd")
     );
     assert_eq!(
-        (before(Turn::PowerOn), before(Turn::Kill)),
+        (before(NodeAction::PowerOn), before(NodeAction::Kill)),
         (Ok(()), Ok(()))
     );
 }
@@ -140,7 +142,9 @@ fn only_a_node_without_power_may_be_silent_and_it_must_be() {
         [RemoteOperation::Node(member(1), it)]
     });
     assert!(faults.watch(&mut cluster, &silent).is_err());
-    faults.after(&mut cluster, &turn(Turn::PowerOff)).unwrap();
+    faults
+        .after(&mut cluster, &turn(NodeAction::PowerOff))
+        .unwrap();
     assert_eq!(
         (faults.watch(&mut cluster, &silent), faults.caveat()),
         (Ok(()), None)
@@ -152,7 +156,9 @@ fn only_a_node_without_power_may_be_silent_and_it_must_be() {
             .to_string()
             .contains("had no effect")
     );
-    faults.after(&mut cluster, &turn(Turn::PowerOn)).unwrap();
+    faults
+        .after(&mut cluster, &turn(NodeAction::PowerOn))
+        .unwrap();
     assert_eq!(faults.watch(&mut cluster, &silent), Ok(()));
     assert_eq!(faults.caveat().unwrap(), "vm1 was still booting");
     cluster.file.boot_timeout = std::time::Duration::ZERO;

@@ -9,7 +9,7 @@ use super::roles::Restoration;
 use super::{AGAIN, Guarded, Supervisor, UNDO_MAX, is_last};
 use crate::cluster::{Cluster, Looks};
 use crate::look::Look;
-use crate::operation::{Member, RemoteOperation, Turn};
+use crate::operation::{Member, NodeAction, RemoteOperation};
 use crate::states::NodeStatus;
 
 impl dyn Supervisor + '_ {
@@ -125,7 +125,10 @@ impl dyn Supervisor + '_ {
             (_, Ok(look)) => {
                 let mut kept_out = looks.values().flatten().flat_map(Look::quarantined);
                 if kept_out.any(|it| *it == node.name) {
-                    self.succeeds(&RemoteOperation::Node(node.clone(), Turn::Readmit), why);
+                    self.succeeds(
+                        &RemoteOperation::Node(node.clone(), NodeAction::Readmit),
+                        why,
+                    );
                 } else if look.member().is_none() {
                     self.succeeds(operation, why);
                 }
@@ -142,7 +145,7 @@ impl dyn Supervisor + '_ {
 
 /// Returns whether an operation resumes a node that all nodes report as up.
 fn is_resumed(operation: &RemoteOperation, looks: &Looks) -> bool {
-    let RemoteOperation::Node(node, Turn::Unpause) = operation else {
+    let RemoteOperation::Node(node, NodeAction::Unpause) = operation else {
         return false;
     };
     let is_up = |it: &Look| it.member().is_some() && it.state_of(&node.name) == NodeStatus::Up;
@@ -153,7 +156,7 @@ fn is_resumed(operation: &RemoteOperation, looks: &Looks) -> bool {
 fn frees_survivor(operation: &RemoteOperation, looks: &Looks) -> bool {
     let mut members = looks.values().flatten().filter(|it| it.member().is_some());
     match operation {
-        RemoteOperation::Node(node, Turn::Unpause) => {
+        RemoteOperation::Node(node, NodeAction::Unpause) => {
             members.any(|it| it.view().any(|it| it.name == node.name))
         }
         RemoteOperation::Unpin => members.next().is_some(),

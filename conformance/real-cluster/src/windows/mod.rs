@@ -7,7 +7,9 @@ use remote_sessions::powershell::text;
 use crate::dialect::{Dialect, Locking, Remedy};
 use crate::lock::LOCK_TIME;
 use crate::look::{Look, Records, Setup};
-use crate::operation::{Files, Member, Object, Own, Property, RemoteOperation, Turn, Verify};
+use crate::operation::{
+    FaultProbe, Member, NodeAction, Object, Own, Property, RecorderFiles, RemoteOperation,
+};
 use crate::roles::{Role, RoleCommand, RoleKind};
 use crate::spare::SpareCommand;
 use crate::survey::is_harmless;
@@ -295,24 +297,24 @@ fn of_spare(command: &SpareCommand) -> String {
     )
 }
 
-fn verify(what: &Verify) -> String {
+fn verify(what: &FaultProbe) -> String {
     match what {
-        Verify::Power => "'on'".to_owned(),
-        Verify::Boot => "Get-Boot".to_owned(),
-        Verify::Stopped => "Assert-Stopped".to_owned(),
-        Verify::Cut(rule, from) => format!("Assert-Cut {} @({})", text(rule), list(from)),
+        FaultProbe::Power => "'on'".to_owned(),
+        FaultProbe::Boot => "Get-Boot".to_owned(),
+        FaultProbe::Stopped => "Assert-Stopped".to_owned(),
+        FaultProbe::Cut(rule, from) => format!("Assert-Cut {} @({})", text(rule), list(from)),
     }
 }
 
-fn files(what: &Files) -> String {
+fn files(what: &RecorderFiles) -> String {
     match what {
-        Files::Install => "Install-Recorder".to_owned(),
-        Files::Uninstall => "Uninstall-Recorder".to_owned(),
-        Files::Flags(resource, flags) => {
+        RecorderFiles::Install => "Install-Recorder".to_owned(),
+        RecorderFiles::Uninstall => "Uninstall-Recorder".to_owned(),
+        RecorderFiles::Flags(resource, flags) => {
             format!("Set-Flags {} @({})", text(resource), list(flags))
         }
-        Files::Release => "Set-Flags '*' @()".to_owned(),
-        Files::Calls(resource, skip) => format!("Read-Calls {} {skip}", text(resource)),
+        RecorderFiles::Release => "Set-Flags '*' @()".to_owned(),
+        RecorderFiles::Calls(resource, skip) => format!("Read-Calls {} {skip}", text(resource)),
     }
 }
 
@@ -331,26 +333,28 @@ fn recorder(group: &Own, resource: &Own, policy: &[(String, String)]) -> String 
     policy.iter().fold(add, set)
 }
 
-fn turn(node: &str, turn: Turn) -> Option<String> {
+fn turn(node: &str, turn: NodeAction) -> Option<String> {
     Some(match turn {
-        Turn::Pause => format!("Suspend-ClusterNode {node}"),
-        Turn::Drain => format!("Suspend-ClusterNode {node} -Drain"),
-        Turn::DrainAndWait => format!("Suspend-ClusterNode {node} -Drain -Wait"),
-        Turn::FailBack => format!("Resume-ClusterNode {node} -Failback Immediate"),
-        Turn::Resume => format!("Resume-ClusterNode {node}"),
-        Turn::Unpause => {
+        NodeAction::Pause => format!("Suspend-ClusterNode {node}"),
+        NodeAction::Drain => format!("Suspend-ClusterNode {node} -Drain"),
+        NodeAction::DrainAndWait => format!("Suspend-ClusterNode {node} -Drain -Wait"),
+        NodeAction::FailBack => format!("Resume-ClusterNode {node} -Failback Immediate"),
+        NodeAction::Resume => format!("Resume-ClusterNode {node}"),
+        NodeAction::Unpause => {
             format!("Get-ClusterNode {node} | Where-Object State -eq Paused | Resume-ClusterNode")
         }
-        Turn::Stop => "Assert-Ended { Stop-Service ClusSvc }".to_owned(),
-        Turn::StopCluster => "Stop-Cluster -Force".to_owned(),
-        Turn::Start => "Start-Service ClusSvc".to_owned(),
-        Turn::Readmit => {
+        NodeAction::Stop => "Assert-Ended { Stop-Service ClusSvc }".to_owned(),
+        NodeAction::StopCluster => "Stop-Cluster -Force".to_owned(),
+        NodeAction::Start => "Start-Service ClusSvc".to_owned(),
+        NodeAction::Readmit => {
             let start = format!("Start-ClusterNode {node} -ClearQuarantine -Wait 60");
             format!("Invoke-WithCredentials {}", text(start))
         }
-        Turn::Kill => "Assert-Ended { Invoke-Program taskkill.exe /F /IM clussvc.exe }".to_owned(),
-        Turn::Reboot => "Invoke-Program shutdown.exe /r /f /t 1".to_owned(),
-        Turn::PowerOff | Turn::PowerOn => return None,
+        NodeAction::Kill => {
+            "Assert-Ended { Invoke-Program taskkill.exe /F /IM clussvc.exe }".to_owned()
+        }
+        NodeAction::Reboot => "Invoke-Program shutdown.exe /r /f /t 1".to_owned(),
+        NodeAction::PowerOff | NodeAction::PowerOn => return None,
     })
 }
 

@@ -12,7 +12,7 @@ use sim::World;
 
 use crate::baseline::Baseline;
 use crate::failure::{Failure, FailureKind};
-use crate::report::{Played, PredictedOutage, Report};
+use crate::report::{PlayedFailure, PredictedOutage, Report};
 use crate::subject::Subject;
 use crate::text::{Line, Section};
 
@@ -178,7 +178,7 @@ impl Report {
     }
 }
 
-fn site_loss(played: &Played) -> Vec<String> {
+fn site_loss(played: &PlayedFailure) -> Vec<String> {
     let mut alike = BTreeMap::<_, Vec<String>>::new();
     for (role, risk) in &played.data_at_risk {
         let key = (*risk, played.stops_cluster || played.harms(role));

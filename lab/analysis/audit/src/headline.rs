@@ -6,7 +6,7 @@ use base::counted;
 use import::{NoteKind, some_of};
 
 use crate::failure::FailureKind;
-use crate::report::{Played, Report, Verdict};
+use crate::report::{PlayedFailure, Report, Verdict};
 
 impl Report {
     /// Returns the verdict with its reason, as one sentence.
@@ -45,7 +45,7 @@ impl Report {
             .count()
     }
 
-    fn counted(&self) -> impl Iterator<Item = &Played> + Clone {
+    fn counted(&self) -> impl Iterator<Item = &PlayedFailure> + Clone {
         self.failures
             .iter()
             .filter(|it| self.fail_on.contains(&it.kind))
@@ -96,17 +96,17 @@ impl Report {
         let counted = failures.filter(|it| self.fail_on.contains(&it.kind));
         let stops = counted.clone().filter(|it| it.stops_cluster);
         let others = counted.filter(|it| !it.stops_cluster);
-        let down = |it: &Played| {
+        let down = |it: &PlayedFailure| {
             let down = it
                 .outages
                 .iter()
                 .filter(|it| it.1.stays_down && roles.contains(it.0));
             Vec::from_iter(down.map(|it| it.0.clone()))
         };
-        let behind = |it: &Played| {
+        let behind = |it: &PlayedFailure| {
             Vec::from_iter(it.undrained.iter().filter(|it| roles.contains(it)).cloned())
         };
-        let leaves = |roles_of: &dyn Fn(&Played) -> Vec<String>, state: &str| {
+        let leaves = |roles_of: &dyn Fn(&PlayedFailure) -> Vec<String>, state: &str| {
             let failures = others.clone().filter(|it| !roles_of(it).is_empty());
             let roles =
                 Vec::from_iter(failures.clone().flat_map(roles_of).collect::<BTreeSet<_>>());
@@ -153,7 +153,7 @@ impl Report {
 }
 
 /// Lists the kinds of these failures as a phrase, with `last_joint` before the last.
-fn kinds<'a>(failures: impl Iterator<Item = &'a Played>, last_joint: &str) -> String {
+fn kinds<'a>(failures: impl Iterator<Item = &'a PlayedFailure>, last_joint: &str) -> String {
     phrases(failures.map(|it| it.kind), last_joint)
 }
 

@@ -8,7 +8,7 @@ use base::counted;
 use report_html::{Cell, Page, Text, Tone};
 
 use crate::finding::Finding;
-use crate::report::{Played, PredictedOutage, Report, Verdict};
+use crate::report::{PlayedFailure, PredictedOutage, Report, Verdict};
 use crate::text::{Line, Section, first_and_rest};
 
 /// The maximum number of replays (timelines of simulated failures) in a page. Failures with
@@ -95,11 +95,11 @@ impl Report {
 
     /// Returns a table of the kinds of failures, with whether they are survived.
     fn survival(&self) -> String {
-        let mut kinds = BTreeMap::<_, Vec<&Played>>::new();
+        let mut kinds = BTreeMap::<_, Vec<&PlayedFailure>>::new();
         self.failures
             .iter()
             .for_each(|it| kinds.entry(it.kind).or_default().push(it));
-        let row = |(kind, all): (&crate::FailureKind, &Vec<&Played>)| {
+        let row = |(kind, all): (&crate::FailureKind, &Vec<&PlayedFailure>)| {
             let survived = || all.iter().filter(|it| !it.does_harm());
             let answer = match survived().count() {
                 count if count == all.len() => Cell::toned("yes", Tone::Good),
@@ -179,7 +179,7 @@ impl Report {
             .iter()
             .map(|it| format!("<th scope=\"col\">{}</th>", Text(it)))
             .collect();
-        let row = |(at, played): (usize, &Played)| {
+        let row = |(at, played): (usize, &PlayedFailure)| {
             let address = link(at);
             let cluster = if played.stops_cluster {
                 ("down", "stops".to_owned())
@@ -244,7 +244,7 @@ fn list((heading, lines): &Section) -> String {
 }
 
 /// Returns the timeline of the failure with the index `at` in the report, as HTML.
-fn replay(at: usize, played: &Played) -> String {
+fn replay(at: usize, played: &PlayedFailure) -> String {
     let first = (0, capitalized(&played.failure));
     let rows = [&first]
         .into_iter()
@@ -274,7 +274,7 @@ fn capitalized(text: &str) -> String {
 }
 
 /// Returns the CSS class and the text of a cell of the matrix.
-fn cell(played: &Played, role: &String) -> (&'static str, String) {
+fn cell(played: &PlayedFailure, role: &String) -> (&'static str, String) {
     match played.outages.get(role) {
         Some(outage) if outage.stays_down => ("down", "down".to_owned()),
         _ if played.undrained.contains(role) => ("outage", "not moved".to_owned()),

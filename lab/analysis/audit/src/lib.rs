@@ -47,12 +47,13 @@ pub use failure::FailureKind;
 pub use finding::{Finding, FindingKind, Fix};
 pub use pauses::StoragePause;
 pub use recovery::{
-    Action, Attempt, DamagedCopy, DownObject, GroupHistory, Replica, ReplicatedDisk, Turn,
+    Action, DamagedCopy, DownObject, GroupHistory, RepairAttempt, Replica, ReplicatedDisk,
+    ReplicationReversal,
 };
 pub use rehearsal::{Fault, Incident, Prevention, Rehearsal, ResourceFault};
 pub use remedy::{NewWitness, string as powershell_string};
-pub use report::{Played, PredictedOutage, Report, Verdict};
-pub use simulated::Simulated;
+pub use report::{PlayedFailure, PredictedOutage, Report, Verdict};
+pub use simulated::SimulatedCluster;
 pub use subject::Subject;
 pub use text::OTHER_FINDINGS;
 pub use unknowns::UnknownFact;

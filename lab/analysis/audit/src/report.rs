@@ -72,7 +72,7 @@ pub struct Report {
     /// Facts that were not listed, those that decide the verdict first.
     pub unknowns: Vec<UnknownFact>,
     /// Every failure.
-    pub failures: Vec<Played>,
+    pub failures: Vec<PlayedFailure>,
     /// How long each array may pause.
     pub storage_pauses: Vec<StoragePause>,
     /// Settings and states that published advice warns of.
@@ -89,7 +89,7 @@ pub struct Report {
 /// A failure and its worst outcome.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub struct Played {
+pub struct PlayedFailure {
     /// The description of the failure, such as `node n1 fails`.
     pub failure: String,
     /// The kind of the failure.
@@ -167,7 +167,7 @@ impl PredictedOutage {
     }
 }
 
-impl Played {
+impl PlayedFailure {
     /// Returns the length of the longest outage, in seconds.
     pub(crate) fn longest(&self) -> f64 {
         self.outages
@@ -196,7 +196,7 @@ pub(crate) struct Case<'a> {
     pub(crate) failure: &'a Failure,
     pub(crate) outcome: &'a Outcome,
     pub(crate) is_played: bool,
-    /// The position of the equivalent failure that was played; see [`Played::like`].
+    /// The position of the equivalent failure that was played; see [`PlayedFailure::like`].
     pub(crate) like: usize,
     pub(crate) counterpart: &'a BTreeMap<GroupId, GroupId>,
 }
@@ -262,7 +262,7 @@ impl Report {
                 .find(|it| it.id == u32::from(id.number()));
             member.map_or_else(|| id.to_string(), |it| subject.name(&it.name).to_owned())
         };
-        self.failures.push(Played {
+        self.failures.push(PlayedFailure {
             data_at_risk: copies::at_risk(subject, baseline, case.failure),
             like: case.like,
             timeline: if case.is_played {

@@ -10,12 +10,12 @@ use crate::subject::Subject;
 
 /// A cluster whose copy is formed once, when it is first needed.
 #[derive(Debug)]
-pub struct Simulated {
+pub struct SimulatedCluster {
     subject: Subject,
     baseline: OnceCell<Result<Baseline, Error>>,
 }
 
-impl From<Subject> for Simulated {
+impl From<Subject> for SimulatedCluster {
     fn from(subject: Subject) -> Self {
         Self {
             subject,
@@ -24,7 +24,7 @@ impl From<Subject> for Simulated {
     }
 }
 
-impl Simulated {
+impl SimulatedCluster {
     /// Returns the cluster that is copied.
     #[must_use]
     pub fn subject(&self) -> &Subject {

@@ -9,7 +9,7 @@ use import::{NoteKind, some_of};
 
 use crate::failure::FailureKind;
 use crate::finding::{Finding, FindingKind};
-use crate::report::{Played, PredictedOutage, Report, Verdict};
+use crate::report::{PlayedFailure, PredictedOutage, Report, Verdict};
 
 /// The number of differences that are listed before the rest is counted.
 const DIFFERENCES_SHOWN: usize = 12;
@@ -132,7 +132,7 @@ impl Report {
             .collect();
         all.sort_by_key(|(played, it)| (played.kind, std::cmp::Reverse(it.took.duration())));
         all.dedup_by_key(|(played, _)| played.kind);
-        let line = |(played, it): (&Played, &lab_report::report::Finding)| {
+        let line = |(played, it): (&PlayedFailure, &lab_report::report::Finding)| {
             format!("when {}: {}", played.failure, it.text).into()
         };
         let lines = all.into_iter().map(line).collect();
@@ -219,12 +219,12 @@ impl Report {
 
     /// Describes the longest outage for each kind of failure that does no lasting harm.
     fn survived(&self) -> Section {
-        let mut kinds = BTreeMap::<FailureKind, Vec<&Played>>::new();
+        let mut kinds = BTreeMap::<FailureKind, Vec<&PlayedFailure>>::new();
         self.failures
             .iter()
             .filter(|it| !it.does_harm())
             .for_each(|it| kinds.entry(it.kind).or_default().push(it));
-        let line = |(kind, all): (FailureKind, Vec<&Played>)| {
+        let line = |(kind, all): (FailureKind, Vec<&PlayedFailure>)| {
             let worst = all
                 .iter()
                 .rev()

@@ -38,11 +38,11 @@ pub use collector::{COLLECTOR, REPLICA_QUERY};
 pub use columns::UNKNOWN_PROPERTIES;
 pub use gathering::{collector_with_logs, logs_script};
 pub use limits::{INPUT_BYTES_MAX, Tally, check_total_size};
-pub use model::{ClosedAddress, Location, MissingSwitch, Model, Unreplicated, kind_of};
+pub use model::{ClosedAddress, Location, MissingSwitch, Model, UnreplicatedDisks, kind_of};
 pub use notes::{Note, NoteKind, Notes, some_of};
 pub use parts::{Part, merge, needs_nodes, why_no_cluster};
 pub use read::archive::{has_listing_ending, is_named_after_cmdlet, unzip};
-pub use read::{Input, Parsed, is_listing};
+pub use read::{Input, ParsedFile, is_listing};
 pub use record::{Place, Problem};
 pub use snapshot::RULE;
 pub use snapshot::machines::LooseGuest;
@@ -116,7 +116,7 @@ pub fn read(inputs: &[Input]) -> Result<Listed, Problem> {
     combine(
         files
             .iter()
-            .map(|it| Parsed::of(it, &code_page, &mut tally)),
+            .map(|it| ParsedFile::of(it, &code_page, &mut tally)),
     )
 }
 
@@ -124,7 +124,7 @@ pub fn read(inputs: &[Input]) -> Result<Listed, Problem> {
 ///
 /// # Errors
 /// Those of [`read()`].
-pub fn combine(files: impl ExactSizeIterator<Item = Parsed>) -> Result<Listed, Problem> {
+pub fn combine(files: impl ExactSizeIterator<Item = ParsedFile>) -> Result<Listed, Problem> {
     let (mut listings, mut foreign, mut notes) = (Vec::new(), None, Notes::default());
     let is_single = files.len() == 1;
     for file in files {

@@ -34,7 +34,7 @@ pub enum Recurrence {
 
 /// An error that recurs all the time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Background {
+pub struct BackgroundError {
     /// The text of its first row.
     pub text: String,
     /// The number of its event.
@@ -82,7 +82,7 @@ impl Shapes {
 
     /// Sets the recurrence of `facts`, which are in order of time. Returns the background, the most
     /// frequent first.
-    pub(crate) fn mark(&self, facts: &mut [Fact]) -> Vec<Background> {
+    pub(crate) fn mark(&self, facts: &mut [Fact]) -> Vec<BackgroundError> {
         let mut by_shape: BTreeMap<u64, Vec<&mut Fact>> = BTreeMap::new();
         for fact in facts {
             if let Some(shape) = fact.quote.as_ref().and_then(|it| it.shape) {
@@ -96,7 +96,7 @@ impl Shapes {
             if rows[0].kind.is_only_error()
                 && rows.iter().any(|it| it.recurrence != Recurrence::Rare)
             {
-                all.push(Background {
+                all.push(BackgroundError {
                     text: rows[0].text().to_owned(),
                     event: rows[0].event,
                     count: self.0.get(&shape).map_or(rows.len() as u64, |it| it.0),

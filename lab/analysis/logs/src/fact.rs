@@ -9,7 +9,7 @@ use chrono::{DateTime, Datelike};
 use serde::{Serialize, Serializer};
 
 use crate::stamp::{DAY, YEAR_UNKNOWN};
-use crate::{Background, Kind, Quote, Recurrence, Source};
+use crate::{BackgroundError, Kind, Quote, Recurrence, Source};
 
 /// A name or a short value from a row.
 pub type Name = Arc<str>;
@@ -124,7 +124,7 @@ pub struct Logs {
     /// The facts, oldest first. Those of the same time keep the order of their log.
     pub facts: Vec<Fact>,
     /// The errors that are logged all the time, the most frequent first.
-    pub background: Vec<Background>,
+    pub background: Vec<BackgroundError>,
     /// The files, in the order in which they were read.
     pub files: Vec<File>,
     /// Notes on the alignment of times, on ambiguities, and on input that was not read or kept.

@@ -33,7 +33,7 @@ mod text;
 mod wording;
 
 pub use align::Options;
-pub use background::{Background, Recurrence};
+pub use background::{BackgroundError, Recurrence};
 pub use catalogue::{Code, CodeKind, Event, Level, Provider, advice_for};
 pub use fact::{Fact, File, Logs, Name, Time};
 pub use forced::ForcedStart;

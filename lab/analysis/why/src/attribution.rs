@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use logs::Time;
 
-use crate::finding::Finding;
+use crate::finding::BurstFinding;
 use crate::links::MOMENT;
 use crate::objects::{objects, stem};
 use crate::{Class, LoggedOutage, Period};
@@ -24,8 +24,8 @@ pub(crate) struct Candidate<'a> {
 
 impl<'a> Candidate<'a> {
     pub(crate) fn new(
-        root: &Finding<'a>,
-        consequences: &[Finding<'a>],
+        root: &BurstFinding<'a>,
+        consequences: &[BurstFinding<'a>],
         outages: Vec<LoggedOutage>,
     ) -> Self {
         let mut triggers = BTreeMap::<_, Vec<_>>::new();

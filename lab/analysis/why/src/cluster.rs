@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use admin_api::Snapshot;
-use audit::{Simulated, Subject};
+use audit::{SimulatedCluster, Subject};
 use import::{Input, Parsed, Problem};
 use logs::{Kind, Logs, Name};
 
@@ -13,7 +13,7 @@ use crate::objects::member_numbers;
 /// Returns the cluster that the input files without any log entries describe, if those files are
 /// listings or a lab file. Their lines then do not count as log entries that were not understood.
 /// If the files describe no cluster, a note in `logs` gives the reason.
-pub fn listed_cluster(logs: &mut Logs) -> Option<Simulated> {
+pub fn listed_cluster(logs: &mut Logs) -> Option<SimulatedCluster> {
     let (mut labs, mut listings, mut unrelated) = (Vec::new(), Vec::new(), Vec::new());
     let mut tally = import::Tally::default();
     for (index, bytes) in std::mem::take(&mut logs.others) {

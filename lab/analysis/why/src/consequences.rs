@@ -5,14 +5,14 @@ use std::collections::BTreeSet;
 use logs::{Code, Fact};
 
 use crate::Class;
-use crate::finding::{Finding, and, sentence};
+use crate::finding::{BurstFinding, and, sentence};
 use crate::objects::stem;
 
 /// The maximum number of consequences that an incident lists.
 const CONSEQUENCES_MAX: usize = 6;
 
 /// Returns the role or resource that has failed, and the error with which it has.
-fn failure<'a>(finding: &Finding<'a>) -> Option<(&'a str, Code)> {
+fn failure<'a>(finding: &BurstFinding<'a>) -> Option<(&'a str, Code)> {
     let first = *finding.facts.first()?;
     let name = first.role.as_deref().or(first.subject.as_deref())?;
     let is_failure = matches!(finding.class, Class::Failure | Class::Online | Class::Name);
@@ -22,7 +22,7 @@ fn failure<'a>(finding: &Finding<'a>) -> Option<(&'a str, Code)> {
 
 /// Returns a sentence for each consequence that says something new. Roles that fail with the same
 /// error share one.
-pub(crate) fn sentences(root: &Finding<'_>, consequences: &[Finding<'_>]) -> Vec<String> {
+pub(crate) fn sentences(root: &BurstFinding<'_>, consequences: &[BurstFinding<'_>]) -> Vec<String> {
     let mut by_error: Vec<(Code, Vec<&str>)> = Vec::new();
     for (name, code) in [root].into_iter().chain(consequences).filter_map(failure) {
         match by_error.iter_mut().find(|it| it.0 == code) {
@@ -31,7 +31,7 @@ pub(crate) fn sentences(root: &Finding<'_>, consequences: &[Finding<'_>]) -> Vec
         }
     }
     by_error.retain(|it| it.1.len() > 1);
-    let is_shared = |it: &Finding<'_>| {
+    let is_shared = |it: &BurstFinding<'_>| {
         failure(it).is_some_and(|(_, code)| by_error.iter().any(|it| it.0 == code))
     };
     let shared = by_error.iter().map(|(code, names)| {
@@ -45,7 +45,7 @@ pub(crate) fn sentences(root: &Finding<'_>, consequences: &[Finding<'_>]) -> Vec
         format!("{count} roles failed with the same error, likely {link}: {names} ({code}).")
     });
     // Findings that only state a failure are left out: the outages and the timeline show them.
-    let is_telling = |it: &&Finding<'_>| match it.reason {
+    let is_telling = |it: &&BurstFinding<'_>| match it.reason {
         _ if it.class == Class::Offline || is_shared(it) => false,
         Some(reason) => !root.rows().any(|it| it.text() == reason.text()),
         None if matches!(it.class, Class::Failure | Class::Resource) => {

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use base::counted;
 use logs::{Fact, Kind, Logs, Provider, Recurrence};
 
-use crate::finding::{BURST_GAP, Facts, Finding, and, limit, values};
+use crate::finding::{BURST_GAP, BurstFinding, Facts, and, limit, values};
 use crate::objects::{
     SEARCH_MAX, backwards, family, is_critical, is_online, is_severe, is_suspension, place,
     resource,
@@ -46,8 +46,16 @@ fn topic(fact: &Fact) -> Option<&str> {
 
 /// Returns findings for the errors that are no evidence of the `known` findings, and how many were
 /// too many. If there is any row, the two together are not empty.
-pub(crate) fn findings<'a>(logs: &'a Logs, known: &[Finding<'a>]) -> (Vec<Finding<'a>>, usize) {
-    let used = BTreeSet::from_iter(known.iter().flat_map(Finding::rows).map(std::ptr::from_ref));
+pub(crate) fn findings<'a>(
+    logs: &'a Logs,
+    known: &[BurstFinding<'a>],
+) -> (Vec<BurstFinding<'a>>, usize) {
+    let used = BTreeSet::from_iter(
+        known
+            .iter()
+            .flat_map(BurstFinding::rows)
+            .map(std::ptr::from_ref),
+    );
     let (mut by_topic, mut rest) = (BTreeMap::<_, Vec<&Fact>>::new(), Vec::new());
     for fact in logs
         .facts
@@ -90,7 +98,7 @@ pub(crate) fn findings<'a>(logs: &'a Logs, known: &[Finding<'a>]) -> (Vec<Findin
 }
 
 /// Returns whether a `known` failure of a node or of SQL Server at that time explains a row.
-fn is_explained(known: &[Finding<'_>], row: &Fact) -> bool {
+fn is_explained(known: &[BurstFinding<'_>], row: &Fact) -> bool {
     let mut failures = known
         .iter()
         .filter(|it| !it.is_notice && it.class != Class::Name);
@@ -98,7 +106,7 @@ fn is_explained(known: &[Finding<'_>], row: &Fact) -> bool {
 }
 
 /// Returns a finding for each burst of suspensions on a node that no `known` failure explains.
-fn suspended_databases<'a>(logs: &'a Logs, known: &[Finding<'a>]) -> Vec<Finding<'a>> {
+fn suspended_databases<'a>(logs: &'a Logs, known: &[BurstFinding<'a>]) -> Vec<BurstFinding<'a>> {
     let newest = logs.facts.iter().rev().filter(|it| is_suspension(it));
     let has_failure = known.iter().any(|it| it.class.is_failure());
     let mut rows = Vec::from_iter(newest.take(SEARCH_MAX));
@@ -113,7 +121,7 @@ fn suspended_databases<'a>(logs: &'a Logs, known: &[Finding<'a>]) -> Vec<Finding
             place(first),
             words(first)
         );
-        let mut finding = Finding::unknown(rows, Class::Error, summary).check(
+        let mut finding = BurstFinding::unknown(rows, Class::Error, summary).check(
             "Unless someone has suspended it, read the errors before that row in ERRORLOG, and \
              check the free space of that replica. The primary's log grows meanwhile.",
         );
@@ -126,7 +134,7 @@ fn suspended_databases<'a>(logs: &'a Logs, known: &[Finding<'a>]) -> Vec<Finding
 
 /// Returns a finding for each replica whose connection timed out, unless a `known` failure explains
 /// it.
-fn disconnected_replicas<'a>(logs: &'a Logs, known: &[Finding<'a>]) -> Vec<Finding<'a>> {
+fn disconnected_replicas<'a>(logs: &'a Logs, known: &[BurstFinding<'a>]) -> Vec<BurstFinding<'a>> {
     let mut by_replica = BTreeMap::<_, Vec<_>>::new();
     for row in logs
         .facts
@@ -153,7 +161,7 @@ fn disconnected_replicas<'a>(logs: &'a Logs, known: &[Finding<'a>]) -> Vec<Findi
                 String::new()
             }
         );
-        let mut finding = Finding::unknown(&rows, Class::Error, summary).check(format!(
+        let mut finding = BurstFinding::unknown(&rows, Class::Error, summary).check(format!(
             "Check that SQL Server and its endpoint run on {replica}, the load of its processors \
              and worker threads, and the network to the endpoint's port."
         ));
@@ -163,7 +171,7 @@ fn disconnected_replicas<'a>(logs: &'a Logs, known: &[Finding<'a>]) -> Vec<Findi
     by_replica.into_values().filter_map(finding).collect()
 }
 
-fn error<'a>(facts: &[&'a Fact]) -> Finding<'a> {
+fn error<'a>(facts: &[&'a Fact]) -> BurstFinding<'a> {
     let first = facts[0];
     let of_dll = first.quote.as_ref().and_then(|it| it.resource_type());
     let object = first
@@ -182,7 +190,7 @@ fn error<'a>(facts: &[&'a Fact]) -> Finding<'a> {
         true => "An error",
         false => "A warning",
     };
-    let mut finding = Finding::unknown(
+    let mut finding = BurstFinding::unknown(
         facts,
         Class::Error,
         format!("{what}{object}{node}: {}.", words(first)),
@@ -197,7 +205,7 @@ fn error<'a>(facts: &[&'a Fact]) -> Finding<'a> {
 }
 
 /// Errors that speak of an Online, which no row shows to succeed, are probably its failure.
-fn of_object<'a>(logs: &'a Logs, facts: &[&'a Fact]) -> Finding<'a> {
+fn of_object<'a>(logs: &'a Logs, facts: &[&'a Fact]) -> BurstFinding<'a> {
     let first = facts[0];
     let is_of_online = facts
         .iter()
@@ -225,7 +233,7 @@ fn of_object<'a>(logs: &'a Logs, facts: &[&'a Fact]) -> Finding<'a> {
             .or(topic(first))
             .unwrap_or_default()
     );
-    Finding::new(
+    BurstFinding::new(
         facts,
         (Class::Online, Cause::OnlineFailed, Certainty::Likely),
         summary,
@@ -254,14 +262,14 @@ fn activity(fact: &Fact) -> Option<String> {
 
 /// Describes the cluster services that have stopped or restarted in an extract that lacks the rows
 /// before.
-fn unexplained_ends(logs: &Logs) -> Option<Finding<'_>> {
+fn unexplained_ends(logs: &Logs) -> Option<BurstFinding<'_>> {
     let ends = [Kind::ServiceStopped, Kind::ServiceRestarted];
     let ends = Vec::from_iter(logs.facts.of(&ends));
     let nodes = ends.iter().map(|it| it.node.as_deref().unwrap_or("a node"));
     let nodes = and(nodes)?;
     let summary = format!("The cluster service on {nodes} has ended, and no row shows why.");
     let check = "Take the whole cluster logs and the System logs of all nodes for that time.";
-    Some(Finding::unknown(&ends, Class::ServiceEnded, summary).check(check))
+    Some(BurstFinding::unknown(&ends, Class::ServiceEnded, summary).check(check))
 }
 
 /// Returns whether an error is new, and matters to the cluster.
@@ -277,7 +285,7 @@ fn without_failure<'a>(
     logs: &'a Logs,
     mut errors: Vec<&'a Fact>,
     has_answer: bool,
-) -> Option<Finding<'a>> {
+) -> Option<BurstFinding<'a>> {
     errors.sort_by_key(|it| (!is_weighty(it), is_foreign(it), !is_severe(it)));
     let is_doubtful = errors.first().is_some_and(|it| is_weighty(it));
     if has_answer {
@@ -303,7 +311,7 @@ fn without_failure<'a>(
     let is_clear =
         facts.iter().all(|it| it.resolution.is_some()) && !coverage::is_mostly_unread(logs);
     let finding = match done {
-        Some(done) if has_success && !is_doubtful && is_clear => Finding::new(
+        Some(done) if has_success && !is_doubtful && is_clear => BurstFinding::new(
             &facts,
             (Class::None, Cause::NoFault, Certainty::Likely),
             format!("{done}, and these rows show no fault."),
@@ -317,7 +325,7 @@ fn without_failure<'a>(
         }
         done => {
             let mut finding = match errors.is_empty() || done.is_some() && !is_doubtful {
-                true => Finding::unknown(
+                true => BurstFinding::unknown(
                     &if done.is_some() {
                         facts
                     } else {

@@ -39,7 +39,7 @@ const NAMES_MAX: usize = 6;
 
 /// A conclusion about a burst. It becomes an incident unless it follows from an earlier finding.
 #[derive(Clone, Debug)]
-pub(crate) struct Finding<'a> {
+pub(crate) struct BurstFinding<'a> {
     pub(crate) class: Class,
     pub(crate) cause: Cause,
     pub(crate) certainty: Certainty,
@@ -74,7 +74,7 @@ pub(crate) struct Finding<'a> {
     pub(crate) faults: Vec<(Fault, Option<Duration>)>,
 }
 
-impl<'a> Finding<'a> {
+impl<'a> BurstFinding<'a> {
     pub(crate) fn new(
         facts: &[&'a Fact],
         (class, cause, certainty): (Class, Cause, Certainty),

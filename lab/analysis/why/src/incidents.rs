@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use logs::{Kind, Logs, Time};
 
 use crate::attribution::{self, Candidate};
-use crate::finding::{Finding, sentence};
+use crate::finding::{BurstFinding, sentence};
 use crate::links::{Link, lead};
 use crate::objects::{is_critical, keeps_name_offline, tells_of_disabled_account};
 use crate::replay::Setting;
@@ -23,25 +23,25 @@ const OPEN_MAX: usize = 64;
 
 /// A finding and its consequences.
 struct Chain<'a> {
-    root: Finding<'a>,
-    consequences: Vec<Finding<'a>>,
+    root: BurstFinding<'a>,
+    consequences: Vec<BurstFinding<'a>>,
     last: Time,
     count: usize,
 }
 
-fn chains<'a>(logs: &'a Logs, mut findings: Vec<Finding<'a>>) -> Vec<Chain<'a>> {
+fn chains<'a>(logs: &'a Logs, mut findings: Vec<BurstFinding<'a>>) -> Vec<Chain<'a>> {
     findings.sort_by_cached_key(|finding| finding.start.plus(-lead(finding)));
     let (mut chains, mut causes): (Vec<Chain<'a>>, Vec<usize>) = (Vec::new(), Vec::new());
     for finding in findings {
         let explains =
-            |it: &Finding<'a>| Link::between(logs, it, &finding).is_some_and(|it| it.holds());
+            |it: &BurstFinding<'a>| Link::between(logs, it, &finding).is_some_and(|it| it.holds());
         let is_cause = |chain: &Chain<'a>| {
             explains(&chain.root) || chain.consequences.iter().rev().take(OPEN_MAX).any(explains)
         };
         // Prefer a fault to a move that was requested at the same time, unless the role was offline
         // before the fault, as in a drain before a restart. `Link::was_over` rules such a fault out
         // only if it is a node's, and a row shows that the whole role was online again.
-        let rank = |root: &Finding<'_>| {
+        let rank = |root: &BurstFinding<'_>| {
             let is_planned = root.class == Class::None;
             let is_late = finding.class == Class::Offline && root.start > finding.last();
             (is_late && !is_planned, is_planned)
@@ -129,7 +129,7 @@ enum Harm {
 /// Returns at most `limit` incidents, the most harmful first, and how many more there are.
 pub(crate) fn of<'a>(
     logs: &'a Logs,
-    findings: Vec<Finding<'a>>,
+    findings: Vec<BurstFinding<'a>>,
     limit: usize,
 ) -> (Vec<Incident>, usize) {
     let mut chains = merge_repeats(merge_thresholds(logs, chains(logs, findings)));
@@ -170,12 +170,12 @@ pub(crate) fn of<'a>(
 }
 
 impl<'a> Chain<'a> {
-    fn add(&mut self, consequence: Finding<'a>) {
+    fn add(&mut self, consequence: BurstFinding<'a>) {
         self.last = self.last.max(consequence.last());
         self.consequences.push(consequence);
     }
 
-    fn findings(&self) -> impl Iterator<Item = &Finding<'a>> + Clone {
+    fn findings(&self) -> impl Iterator<Item = &BurstFinding<'a>> + Clone {
         [&self.root].into_iter().chain(&self.consequences)
     }
 
@@ -186,7 +186,7 @@ impl<'a> Chain<'a> {
             _ if self.root.stops_cluster => Harm::QuorumLost,
             _ if self
                 .findings()
-                .flat_map(Finding::rows)
+                .flat_map(BurstFinding::rows)
                 .any(|it| it.kind == Kind::QuorumLost) =>
             {
                 Harm::QuorumLost
@@ -241,7 +241,7 @@ impl<'a> Chain<'a> {
         let own = Vec::from_iter(
             root.reason
                 .into_iter()
-                .chain(self.findings().flat_map(Finding::rows)),
+                .chain(self.findings().flat_map(BurstFinding::rows)),
         );
         let (timeline, rows_omitted) = timeline::of(logs, &own, logs.between(first.plus(-5), end));
         let possible = [root.cause].into_iter().chain(root.others.iter().copied());

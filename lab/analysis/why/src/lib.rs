@@ -38,7 +38,7 @@ mod timeline;
 
 pub use cluster::listed_cluster;
 pub use present::{Down, DownKind, Evidence};
-pub use recovery::{Overview, Recovery, Step, Trial};
+pub use recovery::{Overview, Recovery, Step, StepOutcome};
 pub use replay::{Milestone, Replay};
 pub use report::{Cause, Certainty, Class, Incident, LoggedOutage, Period, Report, Row};
 pub use status::{STATUSES, Status};

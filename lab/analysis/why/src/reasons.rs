@@ -3,7 +3,7 @@
 
 use logs::{Fact, Kind, Level, Logs, Provider, Recurrence};
 
-use crate::finding::{Facts, Finding, span};
+use crate::finding::{BurstFinding, Facts, span};
 use crate::objects::{
     Category, backwards, family, forwards, is_online, may_share_node, mentions, resource,
 };
@@ -201,7 +201,7 @@ fn next_step(logs: &Logs, error: &Fact) -> String {
     )
 }
 
-impl<'a> Finding<'a> {
+impl<'a> BurstFinding<'a> {
     /// Adds the first error of the failed object, and the evidence from below.
     pub(crate) fn with_reason(mut self, logs: &'a Logs) -> Self {
         let failure = self.facts[0];

@@ -4,8 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use audit::Simulated;
-use logs::{Background, File, Logs, Time};
+use audit::SimulatedCluster;
+use logs::{BackgroundError, File, Logs, Time};
 use serde::Serialize;
 
 use crate::finding::place;
@@ -253,7 +253,7 @@ pub struct Report {
     /// The incidents, the most harmful first.
     pub incidents: Vec<Incident>,
     /// The errors that are logged all the time, the most frequent first.
-    pub background: Vec<Background>,
+    pub background: Vec<BackgroundError>,
     /// The files that were read.
     pub files: Vec<File>,
     /// Whether the times were converted to UTC; otherwise they are as the input has them.
@@ -266,7 +266,7 @@ impl Report {
     /// Finds the incidents in logs; there is at least one unless nothing was understood. Also finds
     /// what is still down, with the help of the listing of `cluster`, and the way back.
     #[must_use]
-    pub fn of(logs: &Logs, cluster: Option<&Simulated>) -> Self {
+    pub fn of(logs: &Logs, cluster: Option<&SimulatedCluster>) -> Self {
         log_input(logs);
         let (mut findings, skipped_nodes) = nodes::findings(logs);
         let (of_resources, skipped) = resources::findings(logs);
@@ -280,7 +280,7 @@ impl Report {
         let mut down = present::of(logs, &past, &incidents, listing);
         // A lab file shows no state, but it has the owners and replicas that the steps need.
         let design = cluster.filter(|_| listing.is_none() && !down.is_empty());
-        let design = design.and_then(Simulated::snapshot);
+        let design = design.and_then(SimulatedCluster::snapshot);
         design.inspect(|it| present::identify(it, &mut down));
         if let Some(listing) = listing.or(design) {
             present::add_ownerless(logs, listing, &mut down);

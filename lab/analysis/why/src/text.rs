@@ -181,7 +181,7 @@ impl Replay {
 impl Report {
     /// Returns a line for each error of the background.
     pub(crate) fn background_lines(&self) -> Vec<String> {
-        let line = |it: &logs::Background| {
+        let line = |it: &logs::BackgroundError| {
             format!(
                 "{} times since {}: {}{}",
                 it.count,

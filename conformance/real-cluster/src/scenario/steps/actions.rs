@@ -5,7 +5,7 @@ use base::{GroupId, NodeSet};
 use lab_file::model::{Action, Selector};
 
 use super::{Effect, Job, NEVER, Translator};
-use crate::operation::{RemoteOperation, Turn};
+use crate::operation::{NodeAction, RemoteOperation};
 use crate::roles::{Role, RoleCommand, RoleKind};
 
 impl Translator<'_> {
@@ -82,18 +82,18 @@ impl Translator<'_> {
             Operation::OfflineGroup { group: path }
             | Operation::OfflineResource { resource: path } => self.switch(path, false),
             Operation::FailResource { resource } => self.fail(resource),
-            Operation::PauseNode { node } => pause(node, Turn::Pause, true),
+            Operation::PauseNode { node } => pause(node, NodeAction::Pause, true),
             Operation::ResumeNode { node, failback, .. } => pause(
                 node,
                 if *failback {
-                    Turn::FailBack
+                    NodeAction::FailBack
                 } else {
-                    Turn::Resume
+                    NodeAction::Resume
                 },
                 false,
             ),
             Operation::DrainNode { node, to: None } => {
-                self.draining(pause(node, Turn::DrainAndWait, true)?)
+                self.draining(pause(node, NodeAction::DrainAndWait, true)?)
             }
             Operation::StopNodes { nodes } => {
                 self.node_fault(named(nodes)?, &lab_file::model::NodeFault::StopService)
@@ -104,7 +104,7 @@ impl Translator<'_> {
                 service_switch: None,
             } => {
                 let nodes = named(nodes)?;
-                Ok(self.on_nodes(nodes, Some(Turn::Start), Effect::Back(nodes)))
+                Ok(self.on_nodes(nodes, Some(NodeAction::Start), Effect::Back(nodes)))
             }
             _ => Err(NEVER.to_owned()),
         }

@@ -41,7 +41,7 @@ impl Replica {
 
 /// A change of the direction of a replication. Its names are those of the real cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Turn {
+pub struct ReplicationReversal {
     /// The resources of the replicated disks.
     pub disks: Vec<String>,
     /// A node of the copy that becomes the source.
@@ -143,7 +143,7 @@ pub enum Action {
     /// Lets a suspended replica catch up.
     ResumeReplica(Replica),
     /// Makes the other copy of replicated disks their source, even if it is behind.
-    TurnReplication(Turn),
+    TurnReplication(ReplicationReversal),
     /// A line of PowerShell that the simulator cannot play.
     Other(String),
 }

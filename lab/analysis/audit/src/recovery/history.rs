@@ -6,9 +6,9 @@ use base::{DiskId, NodeSet};
 use lab_file::model::{self, LunRef, Replication, ReplicationChange};
 
 use super::steps::make_primary;
-use super::{Action, COMMAND_TAKES, DAMAGE_SHOWS, DamagedCopy, Turn};
+use super::{Action, COMMAND_TAKES, DAMAGE_SHOWS, DamagedCopy, ReplicationReversal};
 use crate::Error;
-use crate::simulated::Simulated;
+use crate::simulated::SimulatedCluster;
 use crate::step::{self, Step};
 
 /// What the logs show of an availability group that is down. Its names are those of the real
@@ -34,7 +34,7 @@ pub struct ReplicatedDisk {
     pub replication: Replication,
 }
 
-impl Simulated {
+impl SimulatedCluster {
     /// Returns the replicated disks of a lab file; none for a listing.
     #[must_use]
     pub fn replicated_disks(&self) -> Vec<ReplicatedDisk> {
@@ -152,7 +152,7 @@ impl DamagedCopy<'_> {
     /// Returns whether the copy replicates the disks of a turn, and has its node at their
     /// destination.
     #[must_use]
-    pub fn can_turn(&self, turn: &Turn) -> bool {
+    pub fn can_turn(&self, turn: &ReplicationReversal) -> bool {
         let world = self.session.world();
         let node = self
             .node(&turn.node)
@@ -179,12 +179,16 @@ impl DamagedCopy<'_> {
     }
 
     /// Returns the steps of a lab file for a turn; `None` if the copy cannot play it.
-    pub(super) fn turn(&self, turn: &Turn) -> Option<Vec<Step>> {
+    pub(super) fn turn(&self, turn: &ReplicationReversal) -> Option<Vec<Step>> {
         let node = self.node(&turn.node).filter(|_| self.can_turn(turn))?;
         Some(self.change_replication(turn, &ReplicationChange::Force(step::name(node))))
     }
 
-    fn change_replication(&self, turn: &Turn, change: &ReplicationChange) -> Vec<Step> {
+    fn change_replication(
+        &self,
+        turn: &ReplicationReversal,
+        change: &ReplicationChange,
+    ) -> Vec<Step> {
         let disks = turn.disks.iter().filter_map(|it| self.disk(it));
         let step = |(lun, _)| {
             model::Action::Replication {

@@ -17,13 +17,13 @@ use sim::Session;
 use crate::Error;
 use crate::baseline::{Baseline, Role};
 use crate::remedy::Remedy;
-use crate::simulated::Simulated;
+use crate::simulated::SimulatedCluster;
 use crate::step::Step;
 use crate::subject::{Subject, extended};
 use crate::trial::perform;
 use steps::{leave, power_off};
 
-pub use action::{Action, DownObject, Replica, Turn};
+pub use action::{Action, DownObject, Replica, ReplicationReversal};
 pub use history::{GroupHistory, ReplicatedDisk};
 
 /// The time in which the cluster notices the damage, and gives up waiting for votes.
@@ -50,7 +50,7 @@ pub struct DamagedCopy<'a> {
 
 /// One attempt to repair a [`DamagedCopy`].
 #[derive(Debug)]
-pub struct Attempt<'c, 'a> {
+pub struct RepairAttempt<'c, 'a> {
     copy: &'c DamagedCopy<'a>,
     session: Session,
     /// Whether quorum was forced, after which availability groups wait for a forced failover.
@@ -65,7 +65,7 @@ impl<'a> DamagedCopy<'a> {
     /// # Errors
     /// The cluster does not form.
     pub fn of<'p>(
-        cluster: &'a Simulated,
+        cluster: &'a SimulatedCluster,
         down: &[DownObject],
         histories: &[GroupHistory],
         planned: impl Iterator<Item = &'p Action> + Clone,
@@ -144,8 +144,8 @@ impl<'a> DamagedCopy<'a> {
 
     /// Begins an attempt, which leaves the copy as it is.
     #[must_use]
-    pub fn attempt(&self) -> Attempt<'_, 'a> {
-        Attempt {
+    pub fn attempt(&self) -> RepairAttempt<'_, 'a> {
+        RepairAttempt {
             copy: self,
             session: self.session.clone(),
             is_forced: false,
@@ -217,7 +217,7 @@ impl<'a> DamagedCopy<'a> {
     }
 }
 
-impl Attempt<'_, '_> {
+impl RepairAttempt<'_, '_> {
     /// Gives a command. Returns the cluster's reason if it refuses.
     ///
     /// # Errors

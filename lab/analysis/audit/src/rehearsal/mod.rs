@@ -12,7 +12,7 @@ use lab_report::cluster_log;
 use crate::baseline::Baseline;
 use crate::findings::changed;
 use crate::remedy::{Remedy, Search, Timer};
-use crate::simulated::Simulated;
+use crate::simulated::SimulatedCluster;
 use crate::step::Step;
 use crate::subject::{Subject, extended};
 use crate::trial::{self, Outcome};
@@ -65,15 +65,15 @@ impl Rehearsal {
     ///
     /// # Errors
     /// The cluster does not form, or lacks the object that the fault affects.
-    pub fn all(cluster: &Simulated, incident: &Incident) -> Result<Vec<Self>, Error> {
-        let after = |cluster: &Simulated, actions: Vec<Step>| {
+    pub fn all(cluster: &SimulatedCluster, incident: &Incident) -> Result<Vec<Self>, Error> {
+        let after = |cluster: &SimulatedCluster, actions: Vec<Step>| {
             let changed = (!actions.is_empty()).then(|| continued(cluster.subject(), actions));
-            changed.transpose().map(|it| it.map(Simulated::from))
+            changed.transpose().map(|it| it.map(SimulatedCluster::from))
         };
         let repaired = incident
             .had_witness()
             .then(|| cluster.subject().with_working_witness());
-        let repaired = repaired.flatten().map(Simulated::from);
+        let repaired = repaired.flatten().map(SimulatedCluster::from);
         let cluster = repaired.as_ref().unwrap_or(cluster);
         let started = after(cluster, steps::Scene::of(cluster, incident)?.starts()?)?;
         let cluster = started.as_ref().unwrap_or(cluster);

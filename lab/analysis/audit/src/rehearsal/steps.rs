@@ -14,7 +14,7 @@ use lab_file::model::{
 
 use super::{Fault, Incident, ResourceFault};
 use crate::baseline::Baseline;
-use crate::simulated::Simulated;
+use crate::simulated::SimulatedCluster;
 use crate::step::{self, Step, witness_fault};
 use crate::subject::Subject;
 use crate::{DownObject, Error};
@@ -38,7 +38,7 @@ fn lacks(what: &str) -> Error {
 }
 
 impl<'a> Scene<'a> {
-    pub(super) fn of(cluster: &'a Simulated, incident: &'a Incident) -> Result<Self, Error> {
+    pub(super) fn of(cluster: &'a SimulatedCluster, incident: &'a Incident) -> Result<Self, Error> {
         let baseline = cluster.baseline()?;
         Ok(Self {
             subject: cluster.subject(),

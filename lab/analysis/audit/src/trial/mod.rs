@@ -132,7 +132,7 @@ pub(crate) fn worst(baseline: &Baseline, failure: &Failure) -> Result<Outcome, E
         let outcome = Outcome {
             variant: at,
             condition: variant.condition,
-            ..Trial::new(baseline).play(failure.drained(), &variant.steps)?
+            ..FailureRun::new(baseline).play(failure.drained(), &variant.steps)?
         };
         debug!(
             variant.condition,
@@ -158,7 +158,7 @@ pub(crate) fn worst(baseline: &Baseline, failure: &Failure) -> Result<Outcome, E
 
 /// Plays these steps; returns their outcome, and the simulation afterwards.
 pub(crate) fn of_steps(baseline: &Baseline, steps: &[Step]) -> Result<(Outcome, Session), Error> {
-    let mut trial = Trial::new(baseline);
+    let mut trial = FailureRun::new(baseline);
     Ok((trial.play(None, steps)?, trial.session))
 }
 
@@ -268,7 +268,7 @@ pub(crate) fn perform(session: &mut Session, step: &Step) -> Result<Option<Strin
 }
 
 /// One simulation run of a failure.
-struct Trial<'a> {
+struct FailureRun<'a> {
     baseline: &'a Baseline,
     session: Session,
     /// The roles that are down, and since when.
@@ -286,7 +286,7 @@ struct Trial<'a> {
     starts: Starts,
 }
 
-impl<'a> Trial<'a> {
+impl<'a> FailureRun<'a> {
     fn new(baseline: &'a Baseline) -> Self {
         let session = baseline.session();
         Self {

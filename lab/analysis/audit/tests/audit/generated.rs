@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use admin_api::Snapshot;
-use audit::{Options, Played};
+use audit::{Options, PlayedFailure};
 use base::Rng;
 use lab_backend::Backend;
 
@@ -275,7 +275,7 @@ fn a_lab_that_is_not_the_cluster_is_found_out() {
     }
 }
 
-fn harm(played: &Played) -> (&str, bool, Vec<&String>, &[String]) {
+fn harm(played: &PlayedFailure) -> (&str, bool, Vec<&String>, &[String]) {
     let down = played
         .outages
         .iter()

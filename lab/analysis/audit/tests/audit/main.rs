@@ -19,7 +19,7 @@ mod sql;
 mod stretch;
 mod windows;
 
-use audit::{Audit, Options, Played, Report, Subject};
+use audit::{Audit, Options, PlayedFailure, Report, Subject};
 use import::{Input, Listed};
 use lab_report::report::{RunReport, Verdict};
 
@@ -44,7 +44,7 @@ fn audit(text: &str) -> Report {
     audit_with(read(text), &Options::default()).report
 }
 
-fn failure<'a>(report: &'a Report, words: &str) -> &'a Played {
+fn failure<'a>(report: &'a Report, words: &str) -> &'a PlayedFailure {
     let found = report.failures.iter().find(|it| it.failure == words);
     found.unwrap_or_else(|| panic!("`{words}` was not played:\n{report}"))
 }

@@ -1,6 +1,6 @@
 //! Stretch clusters with Storage Replica.
 
-use audit::{DataAtRisk, Options, Played, Report, Verdict};
+use audit::{DataAtRisk, Options, PlayedFailure, Report, Verdict};
 use serde_json::json;
 
 use super::windows::{Cluster, Witness};
@@ -33,7 +33,7 @@ fn audit(mode: &str, status: &str) -> Report {
     listed(file_server().replicated(), mode, status, "E:").audit(&Options::default())
 }
 
-fn loss_of_source(report: &Report) -> &Played {
+fn loss_of_source(report: &Report) -> &PlayedFailure {
     let mut hits = report
         .failures
         .iter()

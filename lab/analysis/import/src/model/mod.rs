@@ -36,7 +36,7 @@ pub(crate) use addresses::Subnet;
 pub use closed::ClosedAddress;
 pub use location::Location;
 pub use machines::MissingSwitch;
-pub use replication::Unreplicated;
+pub use replication::UnreplicatedDisks;
 
 /// A real cluster, reduced to what a lab can reproduce.
 #[derive(Clone, Debug)]
@@ -65,7 +65,7 @@ pub struct Model {
     /// The note on a resource of Storage Replica that is in no partnership.
     why_unpaired: &'static str,
     /// The roles of a stretch cluster whose disks only one site reaches.
-    pub unreplicated: BTreeMap<String, Unreplicated>,
+    pub unreplicated: BTreeMap<String, UnreplicatedDisks>,
     /// Whether the arrays of the sites stand for pools of Storage Spaces Direct.
     pub has_site_pools: bool,
     /// The roles with addresses that no name depends on.

@@ -14,7 +14,7 @@ use crate::stretch::{Partnership, Stretch};
 
 /// The disks of a role that Storage Replica does not copy.
 #[derive(Clone, Debug, Default)]
-pub struct Unreplicated {
+pub struct UnreplicatedDisks {
     /// The disks, as a user can find them.
     pub disks: BTreeSet<String>,
     /// The nodes that reach them.

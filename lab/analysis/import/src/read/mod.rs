@@ -54,7 +54,7 @@ fn is_snapshot(text: &str) -> bool {
 
 /// A file that has been parsed, and not yet [combined](crate::combine) with the others.
 #[derive(Debug)]
-pub struct Parsed {
+pub struct ParsedFile {
     pub(crate) content: Result<Content, Problem>,
     pub(crate) notes: Notes,
 }
@@ -68,7 +68,7 @@ pub(crate) enum Content {
     Foreign(Problem),
 }
 
-impl Parsed {
+impl ParsedFile {
     /// Parses a file of any supported format. An error is kept until the files are combined.
     #[must_use]
     pub fn of(input: &Input, code_page: &CodePage, tally: &mut Tally) -> Self {

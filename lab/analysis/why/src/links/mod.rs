@@ -5,7 +5,7 @@ mod nodes;
 
 use logs::{Fact, Kind, Logs, Provider, Recurrence};
 
-use crate::finding::{ABSENCE_MAX, Facts, Finding};
+use crate::finding::{ABSENCE_MAX, BurstFinding, Facts};
 use crate::objects::{Category, backwards, family, is_online, may_share_node, mentions, resource};
 use crate::reasons::{VAGUE_ERRORS, has_lost_owner, is_below};
 use crate::resources::{is_witness, went_on_starting};
@@ -35,7 +35,7 @@ const CLUSTER_NAME: [&str; 4] = [
 /// Returns by how many seconds the first row of `finding` may come after the first row of one of
 /// its consequences. For example, a lease expires before the missed heartbeats that share its cause
 /// are reported. This value also orders findings of the same time.
-pub(crate) fn lead(finding: &Finding<'_>) -> i64 {
+pub(crate) fn lead(finding: &BurstFinding<'_>) -> i64 {
     let is_events_only = finding.facts.iter().all(|fact| fact.event.is_some());
     let has_onset = finding
         .facts
@@ -67,8 +67,8 @@ pub(crate) fn lead(finding: &Finding<'_>) -> i64 {
 /// A finding, and one that may follow from it.
 pub(crate) struct Link<'l, 'a> {
     logs: &'a Logs,
-    cause: &'l Finding<'a>,
-    effect: &'l Finding<'a>,
+    cause: &'l BurstFinding<'a>,
+    effect: &'l BurstFinding<'a>,
     /// The first rows of the two.
     origin: &'a Fact,
     row: &'a Fact,
@@ -78,8 +78,8 @@ impl<'l, 'a> Link<'l, 'a> {
     /// Returns `None` if the two are too far apart.
     pub(crate) fn between(
         logs: &'a Logs,
-        cause: &'l Finding<'a>,
-        effect: &'l Finding<'a>,
+        cause: &'l BurstFinding<'a>,
+        effect: &'l BurstFinding<'a>,
     ) -> Option<Self> {
         let link = Self {
             logs,
@@ -194,7 +194,7 @@ impl<'l, 'a> Link<'l, 'a> {
     /// node, or the end of the core group's failovers.
     fn is_of_witness(&self) -> bool {
         use Class as C;
-        let has_failed = |it: &Finding<'_>, first| {
+        let has_failed = |it: &BurstFinding<'_>, first| {
             matches!(it.class, C::Witness | C::Storage | C::Online | C::Failure)
                 && self.is_of_quorum(first)
                 && it.facts.iter().take(16).any(|it| is_witness(self.logs, it))
@@ -340,7 +340,7 @@ impl<'l, 'a> Link<'l, 'a> {
 
     /// Links resources of one category that fail one after the other with the same error.
     fn has_same_error(&self) -> bool {
-        let code = |it: &Finding<'_>| it.reason.or(it.facts.first().copied())?.code();
+        let code = |it: &BurstFinding<'_>| it.reason.or(it.facts.first().copied())?.code();
         code(self.cause).is_some_and(|it| !VAGUE_ERRORS.contains(&it.value))
             && code(self.cause) == code(self.effect)
             && self.cause.class == self.effect.class

@@ -7,7 +7,7 @@ use logs::{Fact, Kind, Logs, Time};
 
 use super::burst::{LOSSES, ROUTES};
 use super::restarts::hardware_check;
-use crate::finding::{Facts, Finding, and, limit};
+use crate::finding::{BurstFinding, Facts, and, limit};
 use crate::objects::{backwards, member_numbers};
 use crate::{Cause, Certainty, Class};
 
@@ -57,7 +57,7 @@ fn unexplained_restarts(logs: &Logs) -> Vec<&Fact> {
 
 /// Adds a finding for each group of restarts that nothing explains. It replaces the findings that
 /// have only the unclean shutdowns of those nodes. Returns how many groups were too many.
-pub(super) fn add<'a>(logs: &'a Logs, findings: &mut Vec<Finding<'a>>) -> usize {
+pub(super) fn add<'a>(logs: &'a Logs, findings: &mut Vec<BurstFinding<'a>>) -> usize {
     let restarts = unexplained_restarts(logs);
     // A node that ran when another one started again has not gone down with it.
     let is_together = |one: &&Fact, next: &&Fact| {
@@ -79,7 +79,11 @@ pub(super) fn add<'a>(logs: &'a Logs, findings: &mut Vec<Finding<'a>>) -> usize 
 }
 
 /// Returns the findings for a group of restarts, given those about its unclean shutdowns.
-fn explain<'a>(logs: &'a Logs, restarts: &[&'a Fact], boots: Vec<Finding<'a>>) -> Vec<Finding<'a>> {
+fn explain<'a>(
+    logs: &'a Logs,
+    restarts: &[&'a Fact],
+    boots: Vec<BurstFinding<'a>>,
+) -> Vec<BurstFinding<'a>> {
     let nodes = BTreeSet::from_iter(restarts.iter().filter_map(|it| it.node.as_deref()));
     let names = and(nodes.iter().copied()).unwrap_or_default();
     let last = restarts.iter().filter_map(|it| last_row_before(it)).max();
@@ -94,7 +98,7 @@ fn explain<'a>(logs: &'a Logs, restarts: &[&'a Fact], boots: Vec<Finding<'a>>) -
             "The cluster log of {names} breaks off at {last} without a word, and goes on with a \
              new process. No row shows what the other nodes did meanwhile."
         );
-        let finding = Finding::unknown(restarts, Class::NodeLost, summary)
+        let finding = BurstFinding::unknown(restarts, Class::NodeLost, summary)
             .or(&[Cause::NodeDown, Cause::ClusterServiceStopped])
             .check("Add the cluster logs of all nodes.")
             .check(hardware_check(&names));
@@ -112,12 +116,12 @@ fn explain<'a>(logs: &'a Logs, restarts: &[&'a Fact], boots: Vec<Finding<'a>>) -
         ),
     };
     let summary = format!("The whole cluster went down, as {names} lost power or crashed: {how}.");
-    let mut finding = Finding::new(
+    let mut finding = BurstFinding::new(
         restarts,
         (Class::NodeLost, Cause::NodeDown, certainty),
         summary,
     );
-    let mut rows = boots.iter().flat_map(Finding::rows).peekable();
+    let mut rows = boots.iter().flat_map(BurstFinding::rows).peekable();
     // The nodes still ran when they wrote the last row.
     (finding.start, finding.reason) = (Time(last.0 + 1), rows.peek().copied());
     finding.evidence.extend(rows);

@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use audit::Fault;
 use logs::{Fact, Kind, Logs};
 
-use crate::finding::{Facts, Finding, and, limit, values};
+use crate::finding::{BurstFinding, Facts, and, limit, values};
 use crate::objects::is_node_name;
 use crate::{Cause, Certainty, Class};
 use burst::{Burst, ROUTES};
@@ -26,7 +26,7 @@ const STOP_TAKES: i64 = 30;
 
 /// Returns a finding for each burst of rows about nodes, or two if a requested stop of a node
 /// explains only a part of the burst. Also returns how many bursts were too many.
-pub(crate) fn findings(logs: &Logs) -> (Vec<Finding<'_>>, usize) {
+pub(crate) fn findings(logs: &Logs) -> (Vec<BurstFinding<'_>>, usize) {
     let mut findings = Vec::new();
     let mut bursts = episodes::of(logs);
     let skipped = limit(&mut bursts, |it| {
@@ -49,7 +49,10 @@ fn stopped(request: &Fact) -> Option<&str> {
 
 /// Explains a burst that begins with a request to stop. Also returns the rows that remain
 /// unexplained.
-fn orderly_stop<'a>(logs: &'a Logs, facts: Vec<&'a Fact>) -> (Option<Finding<'a>>, Vec<&'a Fact>) {
+fn orderly_stop<'a>(
+    logs: &'a Logs,
+    facts: Vec<&'a Fact>,
+) -> (Option<BurstFinding<'a>>, Vec<&'a Fact>) {
     let Some(first) = facts.first().copied() else {
         return (None, facts);
     };
@@ -92,7 +95,7 @@ fn orderly_stop<'a>(logs: &'a Logs, facts: Vec<&'a Fact>) -> (Option<Finding<'a>
     (Some(stop_finding(&requests, &own)), rest)
 }
 
-fn stop_finding<'a>(requests: &[&'a Fact], facts: &[&'a Fact]) -> Finding<'a> {
+fn stop_finding<'a>(requests: &[&'a Fact], facts: &[&'a Fact]) -> BurstFinding<'a> {
     let nodes = requests.iter().filter_map(|request| stopped(request));
     let names = and(nodes.clone()).unwrap_or_else(|| "a node".to_owned());
     let reasons = values(requests.iter().copied(), |fact| &fact.detail);
@@ -110,7 +113,7 @@ fn stop_finding<'a>(requests: &[&'a Fact], facts: &[&'a Fact]) -> Finding<'a> {
         |it| &it.node,
     );
     let what = (Class::ServiceEnded, Cause::ClusterServiceStopped, certainty);
-    let mut finding = Finding::new(facts, what, summary);
+    let mut finding = BurstFinding::new(facts, what, summary);
     finding.nodes.extend(nodes.clone());
     finding
         .detail(quorum.map(|nodes| format!("Too few votes were left for {nodes}.")))

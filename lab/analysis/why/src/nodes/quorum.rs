@@ -2,7 +2,7 @@
 
 use logs::{Fact, Kind, Logs, Provider, Time};
 
-use crate::finding::{Facts, Finding};
+use crate::finding::{BurstFinding, Facts};
 use crate::links::MOMENT;
 use crate::objects::{backwards, is_online};
 use crate::resources::is_witness;
@@ -27,7 +27,7 @@ pub(crate) fn failed_witness(logs: &Logs, at: Time) -> Option<&Fact> {
 }
 
 /// Adds the nodes that lost quorum to a finding about lost nodes, and what that meant.
-pub(super) fn explain<'a>(logs: &'a Logs, finding: &mut Finding<'a>) {
+pub(super) fn explain<'a>(logs: &'a Logs, finding: &mut BurstFinding<'a>) {
     let losses = Vec::from_iter(finding.facts.iter().copied().of(&[Kind::QuorumLost]));
     let seem_stopped = finding.certainty != Certainty::Unknown
         && matches!(

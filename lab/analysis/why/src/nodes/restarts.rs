@@ -5,7 +5,7 @@ use logs::{CodeKind, Fact, Kind};
 
 use super::burst::{Burst, LOSSES, ROUTES};
 use super::silence::{begins_with, lasting, writer};
-use crate::finding::{Facts, Finding, and, values};
+use crate::finding::{BurstFinding, Facts, and, values};
 use crate::objects::may_share_node;
 use crate::{Cause, Certainty, Class};
 
@@ -14,12 +14,12 @@ const SLACK: i64 = 3;
 /// ERROR_CLUSTER_NO_QUORUM, with which the service ends on purpose.
 const NO_QUORUM: u32 = 5925;
 
-pub(super) fn halted<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
+pub(super) fn halted<'a>(burst: &Burst<'a>) -> Option<BurstFinding<'a>> {
     let halt = begins_with(burst, Kind::ServiceHalted).filter(|_| crash(burst).is_none())?;
     Some(service_ended(burst, halt, "ended by itself"))
 }
 
-pub(super) fn terminated<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
+pub(super) fn terminated<'a>(burst: &Burst<'a>) -> Option<BurstFinding<'a>> {
     Some(service_ended(
         burst,
         begins_with(burst, Kind::ServiceTerminated)?,
@@ -29,7 +29,7 @@ pub(super) fn terminated<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
 
 /// Windows also reports a crash of a service that ends for lack of quorum, so the node must not
 /// have lost others before.
-pub(super) fn service_crash<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
+pub(super) fn service_crash<'a>(burst: &Burst<'a>) -> Option<BurstFinding<'a>> {
     let end = burst.all().first_of(Kind::ServiceCrashed)?;
     let mut earlier = burst
         .all()
@@ -43,10 +43,10 @@ pub(super) fn service_crash<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
         .then(|| service_ended(burst, end, "ended unexpectedly while Windows ran on"))
 }
 
-fn service_ended<'a>(burst: &Burst<'a>, end: &'a Fact, how: &str) -> Finding<'a> {
+fn service_ended<'a>(burst: &Burst<'a>, end: &'a Fact, how: &str) -> BurstFinding<'a> {
     let node = writer(end);
     let facts = Vec::from_iter([end].into_iter().chain(burst.all().filter(|it| *it != end)));
-    let mut finding = Finding::unknown(
+    let mut finding = BurstFinding::unknown(
         &facts,
         Class::ServiceEnded,
         format!("The cluster service on {node} {how}."),
@@ -66,7 +66,7 @@ fn service_ended<'a>(burst: &Burst<'a>, end: &'a Fact, how: &str) -> Finding<'a>
 }
 
 /// Proves a crash only of the nodes that report an unclean shutdown.
-pub(super) fn crash<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
+pub(super) fn crash<'a>(burst: &Burst<'a>) -> Option<BurstFinding<'a>> {
     let is_alone = burst.silent.is_empty() && burst.loss.is_none();
     let rows = Vec::from_iter(
         burst
@@ -114,7 +114,7 @@ pub(super) fn crash<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
             hardware_check(&names),
         ),
     };
-    let mut finding = Finding::new(
+    let mut finding = BurstFinding::new(
         &burst.facts,
         (Class::NodeLost, Cause::NodeDown, certainty),
         summary,
@@ -152,12 +152,12 @@ fn has_ended_before(burst: &Burst<'_>, boot: &Fact) -> bool {
 }
 
 /// Explains a quarantine without the rows of the losses that led to it.
-pub(super) fn quarantined<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
+pub(super) fn quarantined<'a>(burst: &Burst<'a>) -> Option<BurstFinding<'a>> {
     let rows = burst.all().of(&[Kind::NodeQuarantined]);
     let nodes = Vec::from_iter(rows.filter_map(|it| it.subject.as_deref()));
     let names = and(nodes.iter().copied()).filter(|_| burst.loss.is_none())?;
     let summary = format!("{names} kept leaving the cluster; these rows do not show why.");
-    let mut finding = Finding::unknown(&burst.facts, Class::NodeLost, summary)
+    let mut finding = BurstFinding::unknown(&burst.facts, Class::NodeLost, summary)
         .or(&[Cause::NetworkLost, Cause::NodeDown])
         .check(format!(
             "Add the cluster log and the System log of {names} for the hour before."
@@ -174,7 +174,7 @@ fn stop_check(code: u32) -> &'static str {
 }
 
 /// Mentions the unclean shutdowns in a burst that has another cause.
-pub(super) fn add_stop_codes(burst: &Burst<'_>, finding: &mut Finding<'_>) {
+pub(super) fn add_stop_codes(burst: &Burst<'_>, finding: &mut BurstFinding<'_>) {
     if finding
         .reason
         .is_none_or(|it| it.kind != Kind::UncleanShutdown)

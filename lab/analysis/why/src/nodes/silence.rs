@@ -13,7 +13,7 @@ use super::burst::{Burst, LOSSES, ROUTES, TOGETHER, subjects};
 use super::restarts::{
     add_stop_codes, crash, halted, hardware_check, quarantined, service_crash, terminated,
 };
-use crate::finding::{Facts, Finding, and, span, values};
+use crate::finding::{BurstFinding, Facts, and, span, values};
 use crate::objects::{backwards, family, on};
 use crate::reasons::words;
 use crate::{Cause, Certainty, Class};
@@ -30,7 +30,7 @@ const NETWORK_CHECK: &str = "Check the switches, firewalls (UDP and TCP 3343), a
     drivers and discarded packets at that time.";
 
 /// Returns the finding of the first rule that applies.
-pub(super) fn explain<'a>(burst: &Burst<'a>) -> Finding<'a> {
+pub(super) fn explain<'a>(burst: &Burst<'a>) -> BurstFinding<'a> {
     let rules = [
         halted,
         service_crash,
@@ -89,7 +89,7 @@ pub(super) fn begins_with<'a>(burst: &Burst<'a>, kind: Kind) -> Option<&'a Fact>
 
 /// Explains a loss of quorum that comes before any loss of a node: the witness has failed, or rows
 /// are missing.
-fn quorum_first<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
+fn quorum_first<'a>(burst: &Burst<'a>) -> Option<BurstFinding<'a>> {
     let lost = begins_with(burst, Kind::QuorumLost)?;
     let is_precise = lost.resolution.is_some_and(|step| step < 1_000);
     let soon = |fact: &&Fact| fact.node == lost.node && fact.at <= lost.at.plus(SAME_TIME);
@@ -97,7 +97,7 @@ fn quorum_first<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
         return None;
     }
     let summary = "Quorum was lost, and the rows do not show which votes went first.".to_owned();
-    let finding = Finding::unknown(&burst.facts, Class::Quorum, summary);
+    let finding = BurstFinding::unknown(&burst.facts, Class::Quorum, summary);
     Some(finding.or(&[Cause::NetworkLost, Cause::NodeDown, Cause::ClusterServiceStopped]).check(
         "Add the cluster logs of all nodes, from two minutes before that time (Get-ClusterLog).",
     ))
@@ -114,7 +114,7 @@ fn removed_address<'a>(burst: &Burst<'a>) -> Option<(&'a Fact, f64)> {
     })
 }
 
-fn adapter<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
+fn adapter<'a>(burst: &Burst<'a>) -> Option<BurstFinding<'a>> {
     let failures = burst.all().of(&[Kind::InterfaceFailed]);
     let failures = Vec::from_iter(failures.filter(|it| it.at <= burst.start.plus(60)));
     let removal = removed_address(burst);
@@ -160,7 +160,7 @@ fn adapter<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
         (None, None) => return None,
     };
     let what = (class(burst), Cause::InterfaceFailed, certainty);
-    let mut finding = Finding::new(&burst.facts, what, summary);
+    let mut finding = BurstFinding::new(&burst.facts, what, summary);
     finding.evidence.extend(removal.map(|(fact, _)| fact));
     finding.nodes.extend(&nodes);
     let mut nodes = Vec::from_iter(nodes.into_iter().map(str::to_owned));
@@ -182,7 +182,7 @@ fn adapter<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
 }
 
 /// Detects an error of an adapter's driver on a silent node, as its heartbeats stop.
-fn reset_adapter<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
+fn reset_adapter<'a>(burst: &Burst<'a>) -> Option<BurstFinding<'a>> {
     let row = backwards(burst.logs, burst.start.plus(-TOGETHER), burst.noticed())
         .filter(|it| family(it) == "adapter" && burst.is_by_silent(it))
         .last()?;
@@ -191,7 +191,7 @@ fn reset_adapter<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
         writer(row),
         words(row)
     );
-    let mut finding = Finding::new(
+    let mut finding = BurstFinding::new(
         &burst.facts,
         (class(burst), Cause::InterfaceFailed, Certainty::Likely),
         summary,
@@ -206,7 +206,7 @@ fn reset_adapter<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
 
 /// Proves a network failure: two nodes that each log the other's missed heartbeats are both
 /// running.
-fn mutual<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
+fn mutual<'a>(burst: &Burst<'a>) -> Option<BurstFinding<'a>> {
     let mut missed: BTreeMap<(&str, &str), Time> = BTreeMap::new();
     let warnings = burst.all().of(&[Kind::HeartbeatsMissed]);
     let (one, other) = warnings
@@ -228,7 +228,7 @@ fn mutual<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
         "The network between {one} and {other} failed: both were running, and each missed the \
          other's heartbeats."
     );
-    let mut finding = Finding::new(
+    let mut finding = BurstFinding::new(
         &burst.facts,
         (class(burst), Cause::NetworkLost, Certainty::Proven),
         summary,
@@ -259,7 +259,7 @@ fn own_log_end(burst: &Burst<'_>) -> Option<Time> {
 
 /// Detects a pause: the silent node logs nothing for a while, and then continues in the same
 /// process.
-fn paused<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
+fn paused<'a>(burst: &Burst<'a>) -> Option<BurstFinding<'a>> {
     own_log_end(burst)?;
     let warned = burst.all().of(&ROUTES).next()?;
     let mut own = burst
@@ -282,13 +282,13 @@ fn paused<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
         "Look for a snapshot, a backup or a live migration of {node} at its hypervisor, and for \
          exhausted processors or memory."
     );
-    let mut finding = Finding::unknown(&burst.facts, class(burst), summary).check(check);
+    let mut finding = BurstFinding::unknown(&burst.facts, class(burst), summary).check(check);
     finding.is_transient = true;
     Some(finding.played_as(Fault::Freeze(burst.silent_nodes()), lasting(Some(took))))
 }
 
 /// Detects a crash: the silent node's log ends, or continues with a new process.
-fn stopped_writing<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
+fn stopped_writing<'a>(burst: &Burst<'a>) -> Option<BurstFinding<'a>> {
     let loss = burst.loss?;
     let restart = burst
         .later()
@@ -312,7 +312,7 @@ fn stopped_writing<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
          others notice{then}."
     );
     let what = (Class::NodeLost, Cause::NodeDown, Certainty::Likely);
-    let mut finding = Finding::new(&burst.facts, what, summary).check(hardware_check(&node));
+    let mut finding = BurstFinding::new(&burst.facts, what, summary).check(hardware_check(&node));
     finding.evidence.extend(restart);
     Some(finding.played_as(
         Fault::PowerOff(burst.silent_nodes()),
@@ -321,7 +321,7 @@ fn stopped_writing<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
 }
 
 /// Detects signs that the silent node was running, or that the network failed.
-fn alive<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
+fn alive<'a>(burst: &Burst<'a>) -> Option<BurstFinding<'a>> {
     let has = |kinds: &[Kind]| burst.all().of(kinds).next().is_some();
     let is_call = |fact: &&Fact| fact.at > burst.start && burst.is_about_silent(fact);
     let lost = burst
@@ -375,7 +375,7 @@ fn alive<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
         }
     };
     let what = (class(burst), Cause::NetworkLost, Certainty::Likely);
-    let finding = Finding::new(&burst.facts, what, summary).or(&[Cause::InterfaceFailed]);
+    let finding = BurstFinding::new(&burst.facts, what, summary).or(&[Cause::InterfaceFailed]);
     let lasts = lasting(
         burst
             .absence()
@@ -397,7 +397,7 @@ fn deciding_log(burst: &Burst<'_>) -> String {
     )
 }
 
-fn undecided<'a>(burst: &Burst<'a>) -> Finding<'a> {
+fn undecided<'a>(burst: &Burst<'a>) -> BurstFinding<'a> {
     let (observers, silent, absence) = (burst.observers(), burst.silent_words(), burst.absence());
     let has_routes = burst.all().of(&ROUTES).next().is_some();
     let (causes, summary): (&[Cause], _) = match (class(burst), has_routes) {
@@ -431,7 +431,7 @@ fn undecided<'a>(burst: &Burst<'a>) -> Finding<'a> {
             ),
         ),
     };
-    let finding = Finding::new(
+    let finding = BurstFinding::new(
         &burst.facts,
         (class(burst), causes[0], Certainty::Unknown),
         summary,

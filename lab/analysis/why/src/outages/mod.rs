@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use logs::{Fact, Kind, Logs, Name, Time};
 
-use crate::finding::{Facts, Finding};
+use crate::finding::{BurstFinding, Facts};
 use crate::links::MOMENT;
 use crate::nodes::{LOSSES, is_quorum_loss};
 use crate::objects::{Category, backwards, is_role_online, objects, stem};
@@ -44,7 +44,7 @@ impl LoggedOutage {
     }
 }
 
-fn is_of_node(root: &Finding<'_>) -> bool {
+fn is_of_node(root: &BurstFinding<'_>) -> bool {
     matches!(
         root.class,
         Class::NodeLost | Class::ServiceEnded | Class::Quorum
@@ -52,7 +52,7 @@ fn is_of_node(root: &Finding<'_>) -> bool {
 }
 
 /// Returns whether a role changes with the node or the resource host of `root`.
-fn is_taken_along(root: &Finding<'_>, change: &Change<'_>, fact: &Fact) -> bool {
+fn is_taken_along(root: &BurstFinding<'_>, change: &Change<'_>, fact: &Fact) -> bool {
     let is_of_node = is_of_node(root);
     match change {
         Change::Starting(_) | Change::Up(_) | Change::Moved => true,
@@ -71,7 +71,7 @@ fn is_taken_along(root: &Finding<'_>, change: &Change<'_>, fact: &Fact) -> bool 
 
 /// Returns when the roles of the nodes that `root` took away stopped serving, if no row of those
 /// nodes can say that. A node that runs on without heartbeats logs the end of its roles itself.
-fn silence(logs: &Logs, root: &Finding<'_>) -> Option<Time> {
+fn silence(logs: &Logs, root: &BurstFinding<'_>) -> Option<Time> {
     let is_sudden = root.class == Class::NodeLost
         || root.class == Class::ServiceEnded && root.cause != Cause::ClusterServiceStopped;
     let is_own = |it: &&Fact| it.node.as_deref().is_some_and(|it| root.nodes.contains(it));
@@ -91,7 +91,7 @@ fn silence(logs: &Logs, root: &Finding<'_>) -> Option<Time> {
 /// no other node takes such a role over, no later row names it.
 fn stranded<'a>(
     logs: &'a Logs,
-    root: &Finding<'a>,
+    root: &BurstFinding<'a>,
     silence: Option<Time>,
 ) -> BTreeMap<&'a Name, Time> {
     let mut ends = BTreeMap::new();
@@ -135,7 +135,7 @@ fn stranded<'a>(
 
 /// Returns the roles that start with a cluster that `root` has stopped, each with the time of its
 /// loss of quorum. They were down since, even if no row shows them stop.
-fn restarted<'a>(logs: &'a Logs, root: &Finding<'a>) -> Vec<(&'a Name, Time)> {
+fn restarted<'a>(logs: &'a Logs, root: &BurstFinding<'a>) -> Vec<(&'a Name, Time)> {
     let losses = root
         .facts
         .iter()
@@ -170,7 +170,7 @@ fn is_of_witness(logs: &Logs, fact: &Fact) -> bool {
 /// took away.
 pub(crate) fn of<'a>(
     logs: &'a Logs,
-    root: &Finding<'a>,
+    root: &BurstFinding<'a>,
     own: &BTreeSet<&str>,
     (first, last): (Time, Time),
 ) -> Vec<LoggedOutage> {

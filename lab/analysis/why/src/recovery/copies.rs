@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use admin_api::snapshot::ResourceInfo;
 use admin_api::{FaultDomainKind, ResourceState, Snapshot};
-use audit::{Action, DownObject, ReplicatedDisk, Simulated, Turn};
+use audit::{Action, DownObject, ReplicatedDisk, ReplicationReversal, SimulatedCluster};
 use import::Partners;
 use lab_file::model::CopyState;
 use logs::{Fact, Kind, Logs};
@@ -33,7 +33,7 @@ struct Copies {
 
 /// Replicated disks of which only the destination can be reached.
 pub(super) struct LostSource {
-    pub(super) turn: Turn,
+    pub(super) turn: ReplicationReversal,
     /// The roles and volumes that need them.
     pub(super) users: Vec<DownObject>,
     /// Whether the nodes of the source are down, so that its storage need not be at fault.
@@ -197,11 +197,13 @@ impl<'a> Search<'_, 'a> {
 
 impl<'a> Plan<'a> {
     /// Finds the replicated disks that are down, and whose other copy could take over.
-    pub(super) fn find_lost_sources(&mut self, logs: &'a Logs, cluster: Option<&Simulated>) {
+    pub(super) fn find_lost_sources(&mut self, logs: &'a Logs, cluster: Option<&SimulatedCluster>) {
         let (online, refusals) = (last_rows(logs, false), last_rows(logs, true));
         let search = Search { plan: self, online };
         let listed = cluster.into_iter().flat_map(|it| it.subject().partners());
-        let of_lab = cluster.into_iter().flat_map(Simulated::replicated_disks);
+        let of_lab = cluster
+            .into_iter()
+            .flat_map(SimulatedCluster::replicated_disks);
         let mut all = Vec::from_iter(listed.filter_map(|it| search.of_listing(it)));
         all.extend(of_lab.map(|it| search.of_lab(it)));
         for copies in search.unlisted(&refusals) {
@@ -268,7 +270,7 @@ impl<'a> Plan<'a> {
                 Some(false) => Loss::Lag,
                 _ => Loss::Unknown,
             },
-            turn: Turn {
+            turn: ReplicationReversal {
                 node: node.clone(),
                 group: copies.groups.1,
                 old_node: copies.source.first().cloned(),

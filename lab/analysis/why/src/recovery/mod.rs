@@ -11,7 +11,10 @@ mod text;
 
 use std::collections::BTreeSet;
 
-use audit::{Action, Attempt, DamagedCopy, DownObject, GroupHistory, Progress, Simulated, Turn};
+use audit::{
+    Action, DamagedCopy, DownObject, GroupHistory, Progress, RepairAttempt, ReplicationReversal,
+    SimulatedCluster,
+};
 use logs::{Logs, Time};
 use serde::Serialize;
 
@@ -25,7 +28,7 @@ pub use text::Overview;
 /// What came of a step on the copy of the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Trial {
+pub enum StepOutcome {
     /// It was not played.
     Untested,
     /// It is a repair outside the cluster, which the copy takes as done.
@@ -48,7 +51,7 @@ pub struct Step {
     /// What it can lose, and what to check before.
     pub risk: Option<String>,
     /// What came of it on the copy.
-    pub trial: Trial,
+    pub trial: StepOutcome,
     /// Why it failed on the copy, or was not played there.
     pub remark: Option<String>,
     #[serde(skip)]
@@ -76,7 +79,7 @@ pub struct Recovery {
     histories: Vec<GroupHistory>,
     /// The replications whose source is lost, each with the roles and volumes that need it.
     #[serde(skip)]
-    turns: Vec<(Turn, Vec<DownObject>)>,
+    turns: Vec<(ReplicationReversal, Vec<DownObject>)>,
 }
 
 impl Step {
@@ -86,7 +89,7 @@ impl Step {
             commands: actions.iter().map(Action::powershell).collect(),
             is_alternative: false,
             risk: None,
-            trial: Trial::Untested,
+            trial: StepOutcome::Untested,
             remark: None,
             actions,
             prerequisites: Vec::new(),
@@ -99,7 +102,7 @@ impl Step {
     fn outside(text: impl Into<String>, commands: impl IntoIterator<Item = String>) -> Self {
         Self {
             commands: commands.into_iter().collect(),
-            trial: Trial::Outside,
+            trial: StepOutcome::Outside,
             ..Self::new(text, Vec::new(), Vec::new())
         }
     }
@@ -114,7 +117,7 @@ impl Step {
     fn play(
         &mut self,
         copy: &DamagedCopy<'_>,
-        attempt: &mut Attempt<'_, '_>,
+        attempt: &mut RepairAttempt<'_, '_>,
         unreplicated: &[&DownObject],
     ) {
         let lacks_history =
@@ -148,11 +151,13 @@ impl Step {
         let down = attempt.wait_for(&self.restores);
         match and(down.iter().map(String::as_str)) {
             _ if self.remark.is_some() => {}
-            None => self.trial = Trial::Worked,
+            None => self.trial = StepOutcome::Worked,
             Some(names) => {
                 let refusal = refusal.map(|it| format!(": {it}")).unwrap_or_default();
-                (self.trial, self.remark) =
-                    (Trial::Failed, Some(format!("{names} stayed down{refusal}")));
+                (self.trial, self.remark) = (
+                    StepOutcome::Failed,
+                    Some(format!("{names} stayed down{refusal}")),
+                );
             }
         }
     }
@@ -164,7 +169,7 @@ impl Recovery {
         past: &Past<'_>,
         down: &[Down],
         incidents: &[Incident],
-        cluster: Option<&Simulated>,
+        cluster: Option<&SimulatedCluster>,
     ) -> Self {
         if down.is_empty() {
             return Self::default();
@@ -219,7 +224,12 @@ impl Recovery {
 
     /// Plays the steps in order on a copy of `cluster` with these objects `down`. Each alternative
     /// is played on the damaged copy by itself.
-    pub(crate) fn play(&mut self, cluster: &Simulated, down: &[Down], progress: Progress<'_>) {
+    pub(crate) fn play(
+        &mut self,
+        cluster: &SimulatedCluster,
+        down: &[Down],
+        progress: Progress<'_>,
+    ) {
         let count = self.steps.len();
         if self.steps.iter().all(|it| it.actions.is_empty()) {
             if count > 0 {
@@ -243,7 +253,7 @@ impl Recovery {
         for (index, step) in self.steps.iter_mut().enumerate() {
             progress("trying the way back", index, count);
             match step.is_alternative {
-                _ if step.trial == Trial::Outside => {}
+                _ if step.trial == StepOutcome::Outside => {}
                 true => step.play(&copy, &mut copy.attempt(), &unreplicated),
                 false => step.play(&copy, &mut attempt, &unreplicated),
             }

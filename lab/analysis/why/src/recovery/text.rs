@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use super::{Step, Trial};
+use super::{Step, StepOutcome};
 use crate::finding::and;
 use crate::{Down, DownKind, Evidence, Report};
 
@@ -25,10 +25,10 @@ impl Step {
     fn sentence(&self, is_played: bool) -> String {
         let remark = self.remark.as_deref().unwrap_or_default();
         let trial = match self.trial {
-            Trial::Worked => " On the copy this worked.".to_owned(),
-            Trial::Failed => format!(" On the copy this did NOT work: {remark}."),
-            Trial::Untested if is_played => format!(" Untested: {remark}."),
-            Trial::Untested | Trial::Outside => String::new(),
+            StepOutcome::Worked => " On the copy this worked.".to_owned(),
+            StepOutcome::Failed => format!(" On the copy this did NOT work: {remark}."),
+            StepOutcome::Untested if is_played => format!(" Untested: {remark}."),
+            StepOutcome::Untested | StepOutcome::Outside => String::new(),
         };
         format!("{}{trial}", self.text)
     }

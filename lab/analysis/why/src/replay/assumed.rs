@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use audit::{Fault, ResourceFault, Simulated, Subject};
+use audit::{Fault, ResourceFault, SimulatedCluster, Subject};
 use base::Generation;
 use lab_file::model::core::CORE_GROUP;
 use logs::{Fact, Kind, Logs, Source};
@@ -40,7 +40,7 @@ const TAKEN: [&str; 14] = [
 
 /// An assumed cluster, and the incident translated to that cluster's names.
 pub(super) struct Assumed {
-    pub(super) cluster: Simulated,
+    pub(super) cluster: SimulatedCluster,
     pub(super) incident: audit::Incident,
     /// A description of the assumptions for the report.
     pub(super) words: String,

@@ -6,7 +6,7 @@ mod milestones;
 use std::io::Cursor;
 use std::time::Duration;
 
-use audit::{DownObject, Fault, Prevention, Progress, Rehearsal, ResourceFault, Simulated};
+use audit::{DownObject, Fault, Prevention, Progress, Rehearsal, ResourceFault, SimulatedCluster};
 use logs::{Fact, Kind, Logs, Options, Reader, Time};
 use serde::Serialize;
 
@@ -69,7 +69,12 @@ impl Report {
     /// Replays the newest incidents that a fault fits. They are played on `cluster`, the real
     /// cluster as its listings describe it, or if that is `None`, on a cluster that is assumed from
     /// the log rows. The steps of the recovery are played only on `cluster`.
-    pub fn replay(&mut self, logs: &Logs, cluster: Option<&Simulated>, progress: Progress<'_>) {
+    pub fn replay(
+        &mut self,
+        logs: &Logs,
+        cluster: Option<&SimulatedCluster>,
+        progress: Progress<'_>,
+    ) {
         if let Some(cluster) = cluster {
             self.recovery.play(cluster, &self.down, progress);
         }
@@ -156,7 +161,7 @@ impl Incident {
     fn replay(
         &mut self,
         logs: &Logs,
-        cluster: Option<&Simulated>,
+        cluster: Option<&SimulatedCluster>,
         failures: &[(Time, Time)],
         others: &OtherLosses,
     ) {
@@ -223,7 +228,7 @@ impl Incident {
 
 /// Plays all variants of an incident, and returns the one that is closest to the `real` rows.
 fn play(
-    cluster: &Simulated,
+    cluster: &SimulatedCluster,
     incident: &audit::Incident,
     (real, whole_until): (&[Fact], Option<Time>),
     is_transient: bool,

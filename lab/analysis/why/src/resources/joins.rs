@@ -3,7 +3,7 @@
 use logs::{Fact, Kind};
 
 use super::Burst;
-use crate::finding::{Facts, Finding, values};
+use crate::finding::{BurstFinding, Facts, values};
 use crate::objects::backwards;
 use crate::{Cause, Certainty, Class};
 
@@ -16,7 +16,7 @@ const AUTHENTICATION_CHECK: &str = "Compare the clocks and time zones of the nod
     controllers (w32tm /monitor), and test the node's link to the domain \
     (Test-ComputerSecureChannel).";
 
-pub(super) fn explain<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
+pub(super) fn explain<'a>(burst: &Burst<'a>) -> Option<BurstFinding<'a>> {
     let first = burst.facts[0];
     let succeeds = backwards(burst.logs, first.at, first.at.plus(JOIN_TAKES))
         .first_of(Kind::NodeJoined)
@@ -41,7 +41,7 @@ pub(super) fn explain<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
             None => format!("A join was refused{}{reasons}.", burst.place()),
         };
         return Some(
-            Finding::new(
+            BurstFinding::new(
                 &burst.facts,
                 (Class::Join, Cause::JoinRefused, Certainty::Proven),
                 summary,
@@ -59,7 +59,7 @@ pub(super) fn explain<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
     // These nodes run, since they are members of the cluster that was found.
     let finding =
         if unreached.is_some() || burst.all().any(|it| matches!(it.event, Some(1572 | 1652))) {
-            Finding::new(
+            BurstFinding::new(
                 &burst.facts,
                 (Class::Join, Cause::NetworkLost, Certainty::Likely),
                 summary,
@@ -68,7 +68,7 @@ pub(super) fn explain<'a>(burst: &Burst<'a>) -> Option<Finding<'a>> {
                 format!("It has no connection to node {it}, whose heartbeats use UDP port 3343.")
             }))
         } else {
-            Finding::unknown(&burst.facts, Class::Join, summary)
+            BurstFinding::unknown(&burst.facts, Class::Join, summary)
                 .or(&[Cause::NetworkLost, Cause::NodeDown])
         };
     Some(

@@ -15,7 +15,7 @@ use lab_file::model::core::CORE_GROUP;
 use logs::{Code, Fact, Kind, Logs, Provider};
 
 use crate::Class;
-use crate::finding::{BURST_GAP, Facts, Finding, limit};
+use crate::finding::{BURST_GAP, BurstFinding, Facts, limit};
 use crate::objects::{Category, SEARCH_MAX, is_role_online, place, resource};
 
 pub(crate) use sql::{ends_instance, went_on_starting};
@@ -181,7 +181,7 @@ fn ended_by(fact: &Fact) -> &'static [Class] {
 }
 
 /// Returns a finding for each burst of rows about resources, and how many bursts were too many.
-pub(crate) fn findings(logs: &Logs) -> (Vec<Finding<'_>>, usize) {
+pub(crate) fn findings(logs: &Logs) -> (Vec<BurstFinding<'_>>, usize) {
     let mut bursts: Vec<(Class, Burst<'_>)> = Vec::new();
     let mut latest: BTreeMap<_, usize> = BTreeMap::new();
     for fact in &logs.facts {
@@ -233,7 +233,7 @@ pub(crate) fn findings(logs: &Logs) -> (Vec<Finding<'_>>, usize) {
     (found, skipped)
 }
 
-fn explain<'a>(class: Class, burst: &Burst<'a>) -> Vec<Finding<'a>> {
+fn explain<'a>(class: Class, burst: &Burst<'a>) -> Vec<BurstFinding<'a>> {
     let finding = match class {
         _ if burst.facts[0].kind == Kind::SqlCrashed => return vec![sql::exception(class, burst)],
         Class::Storage => storage::explain(burst),

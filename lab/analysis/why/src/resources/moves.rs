@@ -6,7 +6,7 @@ use audit::Fault;
 use logs::{Fact, Kind, Recurrence};
 
 use super::{Burst, becomes_failed};
-use crate::finding::{Finding, values};
+use crate::finding::{BurstFinding, values};
 use crate::objects::{SEARCH_MAX, is_online, is_severe, objects, stem};
 use crate::{Cause, Certainty, Class};
 
@@ -68,7 +68,7 @@ fn progress(burst: &Burst<'_>, request: &Fact) -> Option<Progress> {
 
 /// Returns one finding for the roles that have arrived, one for those that only went offline, and
 /// one for the rest.
-pub(super) fn requested<'a>(burst: &Burst<'a>) -> Vec<Finding<'a>> {
+pub(super) fn requested<'a>(burst: &Burst<'a>) -> Vec<BurstFinding<'a>> {
     let requests = Vec::from_iter(
         burst
             .all()
@@ -93,12 +93,12 @@ pub(super) fn requested<'a>(burst: &Burst<'a>) -> Vec<Finding<'a>> {
         .collect()
 }
 
-fn outcome<'a>(facts: &[&'a Fact], progress: Progress) -> Finding<'a> {
+fn outcome<'a>(facts: &[&'a Fact], progress: Progress) -> BurstFinding<'a> {
     let roles = values(facts.iter().copied(), |it| &it.role).unwrap_or_else(|| "A role".to_owned());
     if progress == Progress::Requested {
         let summary =
             format!("A move of {roles} was requested, and no row shows what came of that.");
-        return Finding::unknown(facts, Class::None, summary)
+        return BurstFinding::unknown(facts, Class::None, summary)
             .check("Add the logs of both nodes for the minutes after it.");
     }
     // No published log shows the rows of other than manual moves.
@@ -116,7 +116,7 @@ fn outcome<'a>(facts: &[&'a Fact], progress: Progress) -> Finding<'a> {
         "went offline"
     };
     let finding =
-        Finding::new(
+        BurstFinding::new(
             facts,
             (Class::None, Cause::NoFault, certainty),
             format!("{roles} {what} because a move was requested, which is no fault."),
@@ -135,7 +135,7 @@ fn outcome<'a>(facts: &[&'a Fact], progress: Progress) -> Finding<'a> {
     )
 }
 
-pub(super) fn failed<'a>(burst: &Burst<'a>) -> Finding<'a> {
+pub(super) fn failed<'a>(burst: &Burst<'a>) -> BurstFinding<'a> {
     let name = burst.all().flat_map(objects).next();
     let (family, what) = match burst
         .all()
@@ -149,7 +149,7 @@ pub(super) fn failed<'a>(burst: &Burst<'a>) -> Finding<'a> {
         false => ("move", format!("move of {}", name.unwrap_or("a role"))),
     };
 
-    let mut finding = Finding::unknown(
+    let mut finding = BurstFinding::unknown(
         &burst.facts,
         Class::Move,
         format!("The {what} failed{}.", burst.place()),

@@ -4,7 +4,7 @@ use logs::{Fact, Kind, Logs};
 
 use super::roles::MORE_LOGS;
 use super::{Burst, becomes_failed};
-use crate::finding::{Facts, Finding, and};
+use crate::finding::{BurstFinding, Facts, and};
 use crate::objects::{forwards, is_online, may_share_node};
 use crate::reasons::words;
 use crate::{Cause, Certainty, Class};
@@ -21,7 +21,7 @@ pub(super) fn is_move(logs: &Logs, offline: &Fact) -> bool {
 
 /// Explains a resource that was taken offline and came back, with no failure that may be its
 /// role's.
-fn planned<'a>(burst: &Burst<'a>, names: &str) -> Option<Finding<'a>> {
+fn planned<'a>(burst: &Burst<'a>, names: &str) -> Option<BurstFinding<'a>> {
     let first = Some(burst.facts[0])
         .filter(|it| matches!(it.kind, Kind::ResourceState | Kind::RoleState))?;
     let is_own = |it: &Fact| {
@@ -58,7 +58,7 @@ fn planned<'a>(burst: &Burst<'a>, names: &str) -> Option<Finding<'a>> {
         .unwrap_or_default();
     let summary = format!("{names} was taken offline in order{moved} and is online again.");
     (!rows.any(may_explain)).then(|| {
-        Finding::new(
+        BurstFinding::new(
             &burst.facts,
             (Class::None, Cause::NoFault, Certainty::Likely),
             summary,
@@ -67,7 +67,7 @@ fn planned<'a>(burst: &Burst<'a>, names: &str) -> Option<Finding<'a>> {
     })
 }
 
-pub(super) fn explain<'a>(burst: &Burst<'a>) -> Finding<'a> {
+pub(super) fn explain<'a>(burst: &Burst<'a>) -> BurstFinding<'a> {
     let names = burst
         .all()
         .filter_map(|fact| fact.role.as_deref().or(fact.subject.as_deref()));
@@ -104,7 +104,7 @@ pub(super) fn explain<'a>(burst: &Burst<'a>) -> Finding<'a> {
             MORE_LOGS,
         ),
     };
-    let mut finding = Finding::unknown(&burst.facts, Class::Offline, summary).check(check);
+    let mut finding = BurstFinding::unknown(&burst.facts, Class::Offline, summary).check(check);
     finding.reason = request.or(secondary);
     finding
 }

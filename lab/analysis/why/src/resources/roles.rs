@@ -7,7 +7,7 @@ use audit::{Fault, ResourceFault};
 use logs::{Kind, Provider};
 
 use super::{Burst, is_witness};
-use crate::finding::{Facts, Finding, and, values};
+use crate::finding::{BurstFinding, Facts, and, values};
 use crate::objects::on;
 use crate::reasons::words;
 
@@ -52,7 +52,7 @@ fn own_rows(resource: &str) -> String {
     format!("Read the rows `[RES] … <{resource}>` in the owner's cluster log just before that time")
 }
 
-pub(super) fn deadlock<'a>(burst: &Burst<'a>) -> Finding<'a> {
+pub(super) fn deadlock<'a>(burst: &Burst<'a>) -> BurstFinding<'a> {
     let resource = burst.resource().unwrap_or_else(|| "a resource".to_owned());
     let place = burst.place();
     let (certainty, summary) = match burst
@@ -84,7 +84,7 @@ pub(super) fn deadlock<'a>(burst: &Burst<'a>) -> Finding<'a> {
     let others = and(others.filter(|name| has_rows && *name != resource));
     let others =
         others.map(|it| format!("The restart of the shared resource host took along {it}."));
-    Finding::new(
+    BurstFinding::new(
         &burst.facts,
         (Class::Deadlock, Cause::ResourceDeadlock, certainty),
         summary,
@@ -102,7 +102,7 @@ pub(super) fn deadlock<'a>(burst: &Burst<'a>) -> Finding<'a> {
 
 /// Explains errors of a network name's computer account. The cause is only likely, because Windows
 /// also logs these errors without an outage.
-pub(super) fn name_account<'a>(burst: &Burst<'a>) -> Finding<'a> {
+pub(super) fn name_account<'a>(burst: &Burst<'a>) -> BurstFinding<'a> {
     let name = burst.resource().map_or("A network name".to_owned(), |it| {
         format!("The network name {it}")
     });
@@ -119,7 +119,7 @@ pub(super) fn name_account<'a>(burst: &Burst<'a>) -> Finding<'a> {
          another machine. A stale DNS record or a hosts file has the same effect."
             .to_owned()
     });
-    Finding::new(
+    BurstFinding::new(
         &burst.facts,
         (Class::Name, Cause::NameAccount, Certainty::Likely),
         summary,
@@ -150,12 +150,12 @@ pub(super) fn name_account<'a>(burst: &Burst<'a>) -> Finding<'a> {
     )
 }
 
-pub(super) fn health_check<'a>(class: Class, burst: &Burst<'a>) -> Finding<'a> {
+pub(super) fn health_check<'a>(class: Class, burst: &Burst<'a>) -> BurstFinding<'a> {
     let (resources, reasons) = (burst.resources(), burst.reasons());
     if class == Class::Witness {
         let summary = format!("The witness failed{reasons}.");
         let advice = logs::advice_for("witness").unwrap_or_default().1;
-        return Finding::unknown(&burst.facts, class, summary)
+        return BurstFinding::unknown(&burst.facts, class, summary)
             .check(format!("Check {advice}."))
             .played_as(Fault::Witness, None);
     }
@@ -168,7 +168,7 @@ pub(super) fn health_check<'a>(class: Class, burst: &Burst<'a>) -> Finding<'a> {
     } else {
         ResourceFault::StaysBroken
     };
-    Finding::unknown(&burst.facts, class, summary)
+    BurstFinding::unknown(&burst.facts, class, summary)
         .check(format!(
             "{}, and the application's own log.",
             own_rows(&resources)
@@ -176,7 +176,7 @@ pub(super) fn health_check<'a>(class: Class, burst: &Burst<'a>) -> Finding<'a> {
         .played_as(Fault::Resource(burst.resource(), fault), None)
 }
 
-pub(super) fn online_failed<'a>(burst: &Burst<'a>) -> Finding<'a> {
+pub(super) fn online_failed<'a>(burst: &Burst<'a>) -> BurstFinding<'a> {
     let (first, resources) = (burst.facts[0], burst.resources());
     // If the resource was online earlier and has not been moved since, the failed Online is a
     // restart, and the resource first failed for another reason.
@@ -213,7 +213,7 @@ pub(super) fn online_failed<'a>(burst: &Burst<'a>) -> Finding<'a> {
          that is no proof of corruption."
             .to_owned()
     });
-    Finding::new(
+    BurstFinding::new(
         &burst.facts,
         (Class::Online, Cause::OnlineFailed, certainty),
         summary,
@@ -225,7 +225,7 @@ pub(super) fn online_failed<'a>(burst: &Burst<'a>) -> Finding<'a> {
     ))
 }
 
-pub(super) fn threshold<'a>(burst: &Burst<'a>) -> Finding<'a> {
+pub(super) fn threshold<'a>(burst: &Burst<'a>) -> BurstFinding<'a> {
     let count = burst.all().find_map(|fact| fact.detail.as_deref());
     let count = count
         .filter(|it| *it != "0")
@@ -235,7 +235,7 @@ pub(super) fn threshold<'a>(burst: &Burst<'a>) -> Finding<'a> {
         "{} was not moved, because it had failed too often{count}.",
         burst.roles()
     );
-    Finding::new(
+    BurstFinding::new(
         &burst.facts,
         (
             Class::Threshold,
@@ -254,7 +254,7 @@ pub(super) fn threshold<'a>(burst: &Burst<'a>) -> Finding<'a> {
 pub(super) const MORE_LOGS: &str =
     "Add the cluster logs of all nodes, and the application's own log, for that time.";
 
-pub(super) fn failure<'a>(burst: &Burst<'a>) -> Finding<'a> {
+pub(super) fn failure<'a>(burst: &Burst<'a>) -> BurstFinding<'a> {
     let failed = burst.all().of(&[
         Kind::ResourceFailed,
         Kind::DatabaseUnavailable,
@@ -274,5 +274,5 @@ pub(super) fn failure<'a>(burst: &Burst<'a>) -> Finding<'a> {
         ),
         None => "A resource failed.".to_owned(),
     };
-    Finding::unknown(&burst.facts, Class::Failure, summary).check(MORE_LOGS)
+    BurstFinding::unknown(&burst.facts, Class::Failure, summary).check(MORE_LOGS)
 }

@@ -5,7 +5,7 @@ use audit::{Fault, ResourceFault};
 use logs::{Fact, Kind, Logs, Provider};
 
 use super::Burst;
-use crate::finding::{Facts, Finding, values};
+use crate::finding::{BurstFinding, Facts, values};
 use crate::objects::{backwards, forwards, may_share_node};
 use crate::reasons::words;
 use crate::{Cause, Certainty, Class};
@@ -17,7 +17,7 @@ const START_TAKES: i64 = 600;
 
 /// Explains a burst of related log rows by its first row, because a server that has failed one
 /// check then fails others as well.
-pub(super) fn explain<'a>(burst: &Burst<'a>) -> Finding<'a> {
+pub(super) fn explain<'a>(burst: &Burst<'a>) -> BurstFinding<'a> {
     let first = burst.facts[0];
     let resource = burst.all().find_map(|fact| fact.subject.as_deref());
     let name = resource.unwrap_or(if first.text().contains("[sqsrvres]") {
@@ -66,7 +66,7 @@ pub(super) fn explain<'a>(burst: &Burst<'a>) -> Finding<'a> {
         ),
     };
     let summary = format!("{name} failed{} because {reason}.", burst.place());
-    Finding::new(
+    BurstFinding::new(
         &burst.facts,
         (Class::SqlHealth, cause, Certainty::Proven),
         summary,
@@ -99,7 +99,7 @@ fn processor(burst: &Burst<'_>) -> Option<String> {
 
 /// Explains a crash of SQL Server's service. The cause is only likely, because the cluster also
 /// ends that process when its resource has failed for another reason.
-pub(super) fn crashed<'a>(burst: &Burst<'a>) -> Finding<'a> {
+pub(super) fn crashed<'a>(burst: &Burst<'a>) -> BurstFinding<'a> {
     let service = values(burst.all().of(&[Kind::WindowsServiceCrashed]), |fact| {
         &fact.subject
     });
@@ -107,7 +107,7 @@ pub(super) fn crashed<'a>(burst: &Burst<'a>) -> Finding<'a> {
         "The service {} ended unexpectedly.",
         service.unwrap_or_default()
     );
-    Finding::new(
+    BurstFinding::new(
         &burst.facts,
         (Class::Failure, Cause::SqlServiceStopped, Certainty::Likely),
         summary,
@@ -164,7 +164,7 @@ pub(super) fn is_starting(logs: &Logs, row: &Fact) -> bool {
 
 /// Explains an exception that SQL Server cannot handle. Only a row of its end proves that it did
 /// not go on.
-pub(super) fn exception<'a>(class: Class, burst: &Burst<'a>) -> Finding<'a> {
+pub(super) fn exception<'a>(class: Class, burst: &Burst<'a>) -> BurstFinding<'a> {
     let first = burst.facts[0];
     let has_ended = (burst.around(60).of(&[Kind::SqlEnded]))
         .any(|it| it.file == first.file && it.line > first.line);
@@ -182,7 +182,7 @@ pub(super) fn exception<'a>(class: Class, burst: &Burst<'a>) -> Finding<'a> {
         "SQL Server crashed{when}{place}{reasons}: {}.",
         words(first)
     );
-    let mut finding = Finding::new(&burst.facts, (class, cause, certainty), summary).check(
+    let mut finding = BurstFinding::new(&burst.facts, (class, cause, certainty), summary).check(
         "Read the newest SQLDump file beside ERRORLOG, and events 1000 and 7034 of that node. Look \
          for what changed before: an update of SQL Server or Windows, a filter driver, or the \
          disks.",

@@ -4,7 +4,7 @@ use audit::{Fault, ResourceFault};
 use logs::{Fact, Kind};
 
 use super::Burst;
-use crate::finding::{Facts, Finding, and, values};
+use crate::finding::{BurstFinding, Facts, and, values};
 use crate::reasons::words;
 use crate::status::Status;
 use crate::{Cause, Certainty, Class};
@@ -14,7 +14,7 @@ pub(crate) const PATHS: &str = "Look in the System log for events of the disk, M
 
 /// Explains a burst of related log entries by the first entry that is more specific than a failed
 /// disk.
-pub(super) fn explain<'a>(burst: &Burst<'a>) -> Finding<'a> {
+pub(super) fn explain<'a>(burst: &Burst<'a>) -> BurstFinding<'a> {
     let explained = burst.all().find_map(|fact| match fact.kind {
         Kind::DeviceError | Kind::DiskRemoved => Some(device(burst)),
         Kind::ReservationLost | Kind::ReservationRefused => Some(reservation(burst, fact.kind)),
@@ -33,7 +33,7 @@ pub(super) fn is_harmless(fact: &Fact) -> bool {
             .is_some_and(|it| matches!(it.value, 0xc013_0021 | 0xc013_0027))
 }
 
-fn device<'a>(burst: &Burst<'a>) -> Finding<'a> {
+fn device<'a>(burst: &Burst<'a>) -> BurstFinding<'a> {
     let stopped = || burst.around(60).of(&[Kind::DatabaseUnavailable]);
     let error = burst.all().first_of(Kind::DeviceError).and_then(Fact::code);
     let (certainty, summary) = match (error, values(stopped(), |it| &it.subject)) {
@@ -51,7 +51,7 @@ fn device<'a>(burst: &Burst<'a>) -> Finding<'a> {
         ),
     };
     let groups = values(stopped(), |fact| &fact.role);
-    Finding::new(
+    BurstFinding::new(
         &burst.facts,
         (Class::Storage, Cause::StorageLost, certainty),
         summary,
@@ -62,7 +62,7 @@ fn device<'a>(burst: &Burst<'a>) -> Finding<'a> {
 
 /// Explains a lost reservation. The cause is only likely, because a node also reports a lost
 /// reservation when the disk is gone.
-fn reservation<'a>(burst: &Burst<'a>, kind: Kind) -> Finding<'a> {
+fn reservation<'a>(burst: &Burst<'a>, kind: Kind) -> BurstFinding<'a> {
     let disks = values(burst.all(), |fact| &fact.subject).unwrap_or_else(|| "a disk".to_owned());
     let status = burst
         .all()
@@ -80,7 +80,7 @@ fn reservation<'a>(burst: &Burst<'a>, kind: Kind) -> Finding<'a> {
             burst.place()
         ),
     };
-    Finding::new(
+    BurstFinding::new(
         &burst.facts,
         (Class::Storage, Cause::DiskReservation, Certainty::Likely),
         summary,
@@ -101,13 +101,13 @@ fn reservation<'a>(burst: &Burst<'a>, kind: Kind) -> Finding<'a> {
     )
 }
 
-fn failed_disk<'a>(burst: &Burst<'a>) -> Finding<'a> {
+fn failed_disk<'a>(burst: &Burst<'a>) -> BurstFinding<'a> {
     let disks = values(burst.all(), |fact| &fact.subject).unwrap_or_default();
     let summary = format!(
         "The disk {disks} failed while it was online{}.",
         burst.place()
     );
-    Finding::unknown(&burst.facts, Class::Storage, summary)
+    BurstFinding::unknown(&burst.facts, Class::Storage, summary)
         .or(&[Cause::StorageLost, Cause::DiskReservation])
         .check(PATHS)
         .played_as(
@@ -116,7 +116,7 @@ fn failed_disk<'a>(burst: &Burst<'a>) -> Finding<'a> {
         )
 }
 
-fn volume<'a>(burst: &Burst<'a>) -> Finding<'a> {
+fn volume<'a>(burst: &Burst<'a>) -> BurstFinding<'a> {
     let volumes = burst
         .all()
         .of(&[Kind::VolumePaused, Kind::VolumeInaccessible]);
@@ -138,7 +138,7 @@ fn volume<'a>(burst: &Burst<'a>) -> Finding<'a> {
         .map(|it| format!(" after {it}"))
         .unwrap_or_default();
     let what = (Class::Storage, Cause::CsvPaused, Certainty::Proven);
-    let mut finding = Finding::new(
+    let mut finding = BurstFinding::new(
         &burst.facts,
         what,
         format!("I/O to {volumes} was paused{}{reasons}.", burst.place()),

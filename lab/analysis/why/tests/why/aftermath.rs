@@ -1,6 +1,6 @@
 //! What is left after a failure and an administrator's work, from a lab's logs and its lab file.
 
-use why::{DownKind, Report, Trial};
+use why::{DownKind, Report, StepOutcome};
 
 use super::labs::files_of;
 use super::replays::replayed;
@@ -47,7 +47,11 @@ fn a_late_forced_failover_ends_the_outage_and_leaves_the_old_primary_suspended()
         down(&report),
         [(DownKind::SuspendedReplica, Some("orders"))]
     );
-    assert_eq!(report.recovery.steps[0].trial, Trial::Worked, "{report}");
+    assert_eq!(
+        report.recovery.steps[0].trial,
+        StepOutcome::Worked,
+        "{report}"
+    );
     let [incident] = &report.incidents[..] else {
         panic!("{report}")
     };
@@ -70,7 +74,10 @@ fn the_core_group_serves_without_its_witness() {
         [(DownKind::Node, Some("n2")), (DownKind::Witness, None)]
     );
     let steps = &report.recovery.steps[1..];
-    assert!(steps.iter().all(|it| it.trial == Trial::Worked), "{report}");
+    assert!(
+        steps.iter().all(|it| it.trial == StepOutcome::Worked),
+        "{report}"
+    );
     for incident in &report.incidents {
         let is_short = |it: &why::LoggedOutage| it.seconds.is_some_and(|it| it < 30.0);
         assert!(incident.outages.iter().all(is_short), "{report}");
@@ -119,7 +126,7 @@ fn a_node_that_was_left_paused_is_resumed_for_the_roles_of_a_lost_one() {
     let resume = all.find(|it| it.commands[0] == "Resume-ClusterNode -Name 'n2'");
     assert!(resume.is_some_and(|it| it.is_alternative), "{report}");
     let forced = report.recovery.steps.last().unwrap();
-    assert_eq!(forced.trial, Trial::Worked, "{report}");
+    assert_eq!(forced.trial, StepOutcome::Worked, "{report}");
     let replay = &report.incidents[0].replays[0];
     assert!(replay.differences.is_empty(), "{report}");
     assert!(
@@ -146,7 +153,7 @@ fn the_copy_keeps_its_quorum_if_the_cluster_did() {
         let report = explain(&lab, steps);
         let forced = report.recovery.steps.last().unwrap();
         assert!(forced.text.contains("force a failover to n3"), "{report}");
-        assert_eq!(forced.trial, Trial::Worked, "{report}");
+        assert_eq!(forced.trial, StepOutcome::Worked, "{report}");
     }
 }
 

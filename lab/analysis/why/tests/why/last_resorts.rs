@@ -1,6 +1,6 @@
 //! The steps that can lose data: forced failovers, and the turn of a replication.
 
-use why::{Report, Trial};
+use why::{Report, StepOutcome};
 
 use super::labs::files_of;
 use super::recovery::{explain, explain_listing, steps};
@@ -34,7 +34,7 @@ fn of_group(scenario: &str) -> Report {
 }
 
 /// Returns the node of each forced failover, whether it is an alternative, and its trial.
-fn failovers(report: &Report) -> Vec<(&str, bool, Trial)> {
+fn failovers(report: &Report) -> Vec<(&str, bool, StepOutcome)> {
     let steps = report.recovery.steps.iter();
     let failovers = steps.filter_map(|step| {
         let command = step.commands.iter().find(|it| it.starts_with("Switch-"))?;
@@ -49,7 +49,7 @@ fn after_forced_quorum_the_group_goes_to_its_former_primary_and_is_not_just_star
     let report = of_group(&format!("{FORCED_ON_STALE}, {back}"));
     assert_eq!(
         failovers(&report),
-        [("n1", false, Trial::Worked)],
+        [("n1", false, StepOutcome::Worked)],
         "{report}"
     );
     assert_eq!(steps(&report).len(), 1, "{report}");
@@ -60,9 +60,9 @@ fn the_stale_replica_comes_last_and_the_missing_nodes_only_join_a_forced_cluster
     let report = of_group(FORCED_ON_STALE);
     // n3 is down too, but has all that an asynchronous replica can have.
     let right = [
-        ("n1", false, Trial::Worked),
-        ("n3", true, Trial::Untested),
-        ("n2", true, Trial::Worked),
+        ("n1", false, StepOutcome::Worked),
+        ("n3", true, StepOutcome::Untested),
+        ("n2", true, StepOutcome::Worked),
     ];
     assert_eq!(failovers(&report), right, "{report}");
     let [start, .., last] = &report.recovery.steps[..] else {
@@ -164,7 +164,7 @@ fn a_lost_source_site_gets_the_turn_of_its_replication_with_the_data_at_risk() {
         let last = report.recovery.steps.last().unwrap();
         assert_eq!(
             steps(&report).last(),
-            Some(&(TURN.to_owned(), Trial::Worked)),
+            Some(&(TURN.to_owned(), StepOutcome::Worked)),
             "{report}"
         );
         assert!(
@@ -202,7 +202,7 @@ fn a_group_whose_only_owner_is_lost_is_down_although_no_log_names_it() {
     assert_eq!(names, ["n1", "orders"], "{report}");
     assert_eq!(
         failovers(&report),
-        [("n2", true, Trial::Worked)],
+        [("n2", true, StepOutcome::Worked)],
         "{report}"
     );
 }
@@ -231,5 +231,5 @@ fn roles_whose_resources_have_the_same_names_are_told_apart() {
     assert!(!text.contains("stays was down"), "{text}");
     let mut steps = steps(&report).into_iter();
     let allow = steps.find(|it| it.0.starts_with("Set-ClusterOwnerNode"));
-    assert_eq!(allow.map(|it| it.1), Some(Trial::Worked), "{text}");
+    assert_eq!(allow.map(|it| it.1), Some(StepOutcome::Worked), "{text}");
 }

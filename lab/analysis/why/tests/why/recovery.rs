@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use lab_report::cluster_log::windows_file;
-use why::{DownKind, Report, Trial};
+use why::{DownKind, Report, StepOutcome};
 
 use super::labs::{files_of, logs_of_session};
 use super::replays::replayed;
@@ -41,7 +41,7 @@ fn of_two_nodes_with_a_share(first: &str, second: &str) -> Report {
 }
 
 /// Returns the commands of each step that is no mere look, with what came of it.
-pub(super) fn steps(report: &Report) -> Vec<(String, Trial)> {
+pub(super) fn steps(report: &Report) -> Vec<(String, StepOutcome)> {
     let steps = report
         .recovery
         .steps
@@ -56,33 +56,33 @@ const NEW_SHARE: &str = concat!(
 );
 
 #[rustfmt::skip]
-const TICKETS: &[(u8, &[(&str, Trial)])] = &[
-    (1, &[("Start-ClusterNode -Name 'n1'", Trial::Worked),
-        ("Start-ClusterGroup -Name 'FS1'", Trial::Worked),
+const TICKETS: &[(u8, &[(&str, StepOutcome)])] = &[
+    (1, &[("Start-ClusterNode -Name 'n1'", StepOutcome::Worked),
+        ("Start-ClusterGroup -Name 'FS1'", StepOutcome::Worked),
         ("Set-ClusterOwnerNode -Resource 'data' -Owners 'n1', 'n2'; Start-ClusterGroup -Name 'FS1'",
-            Trial::Worked)]),
-    (2, &[("", Trial::Outside), ("Start-ClusterGroup -Name 'FS1'", Trial::Worked)]),
+            StepOutcome::Worked)]),
+    (2, &[("", StepOutcome::Outside), ("Start-ClusterGroup -Name 'FS1'", StepOutcome::Worked)]),
     (3, &[]),
-    (4, &[("Start-ClusterResource -Name 'Cluster Disk 1'", Trial::Worked),
-        (NEW_SHARE, Trial::Worked)]),
+    (4, &[("Start-ClusterResource -Name 'Cluster Disk 1'", StepOutcome::Worked),
+        (NEW_SHARE, StepOutcome::Worked)]),
     (5, &[]),
-    (6, &[("Start-ClusterNode -Name 'n2' -ClearQuarantine", Trial::Worked)]),
-    (7, &[("Get-ADComputer -Identity 'FS1' | Enable-ADAccount", Trial::Outside),
-        ("Start-ClusterGroup -Name 'FS1'", Trial::Worked)]),
+    (6, &[("Start-ClusterNode -Name 'n2' -ClearQuarantine", StepOutcome::Worked)]),
+    (7, &[("Get-ADComputer -Identity 'FS1' | Enable-ADAccount", StepOutcome::Outside),
+        ("Start-ClusterGroup -Name 'FS1'", StepOutcome::Worked)]),
     (8, &[]),
-    (9, &[("Update-HostStorageCache; Get-Disk  # on each node", Trial::Outside),
-        ("Start-ClusterGroup -Name 'FS1'", Trial::Worked)]),
+    (9, &[("Update-HostStorageCache; Get-Disk  # on each node", StepOutcome::Outside),
+        ("Start-ClusterGroup -Name 'FS1'", StepOutcome::Worked)]),
     (10, &[(
         concat!("Resume-SqlAvailabilityDatabase -Path ",
             r"'SQLSERVER:\SQL\SQL1\DEFAULT\AvailabilityGroups\AG1'"),
-        Trial::Worked)]),
-    (11, &[("Get-ADComputer -Identity 'HVCLU'", Trial::Outside),
-        ("Start-ClusterResource -Name 'Cluster Name'", Trial::Worked)]),
+        StepOutcome::Worked)]),
+    (11, &[("Get-ADComputer -Identity 'HVCLU'", StepOutcome::Outside),
+        ("Start-ClusterResource -Name 'Cluster Name'", StepOutcome::Worked)]),
     (12, &[("Start-ClusterNode -Name 'n1'; Start-ClusterNode -Name 'n2'; Start-ClusterNode -Name \
      'n3'",
-        Trial::Worked),
-        ("Stop-ClusterNode -Name 'n3'; Start-ClusterNode -Name 'n3' -ForceQuorum", Trial::Worked)]),
-    (13, &[("Start-ClusterNode -Name 'n2'", Trial::Worked)]),
+        StepOutcome::Worked),
+        ("Stop-ClusterNode -Name 'n3'; Start-ClusterNode -Name 'n3' -ForceQuorum", StepOutcome::Worked)]),
+    (13, &[("Start-ClusterNode -Name 'n2'", StepOutcome::Worked)]),
 ];
 
 #[test]
@@ -122,7 +122,7 @@ scenario: [{ run: 2m }, { fault: { node: n1, do: power-off }, run: 5m }]"
     assert!(last.is_alternative && last.risk.as_ref().unwrap().contains("are lost"));
     assert_eq!(steps(&report)[0].0, "Start-ClusterNode -Name 'n1'");
     assert!(
-        steps(&report).iter().all(|it| it.1 == Trial::Worked),
+        steps(&report).iter().all(|it| it.1 == StepOutcome::Worked),
         "{report}"
     );
 }
@@ -166,7 +166,7 @@ fn lost_quorum_leads_with_both_missing_votes_and_forcing_it_comes_last() {
         "Stop-ClusterNode -Name 'n1'; Start-ClusterNode -Name 'n1' -ForceQuorum"
     );
     assert!(
-        steps.iter().all(|it| it.1 == Trial::Untested)
+        steps.iter().all(|it| it.1 == StepOutcome::Untested)
             && report.recovery.testing.contains("untested")
     );
 }
@@ -307,14 +307,14 @@ fn a_replica_is_resumed_on_its_own_instance() {
     let report = explain_listing(STALLED, &named, SQL_STARTS);
     let path = r"'SQLSERVER:\SQL\elm\SALES\AvailabilityGroups\orders\AvailabilityDatabases'";
     let command = format!("Get-ChildItem {path} | Resume-SqlAvailabilityDatabase");
-    assert_eq!(steps(&report), [(command, Trial::Worked)], "{report}");
+    assert_eq!(steps(&report), [(command, StepOutcome::Worked)], "{report}");
 }
 
 #[test]
 fn a_replica_is_resumed_beside_a_primary_in_a_failover_cluster_instance() {
     let stalled = [("SYNCHRONIZING", "NOT SYNCHRONIZING")];
     let report = explain_listing("audit/instance-with-group-for-dr.txt", &stalled, SQL_STARTS);
-    assert_eq!(steps(&report)[0].1, Trial::Worked, "{report}");
+    assert_eq!(steps(&report)[0].1, StepOutcome::Worked, "{report}");
 }
 
 #[test]
@@ -336,7 +336,7 @@ fn suspended_databases_count_once_with_their_listed_replica_and_else_each() {
         let query = format!("-Query 'ALTER DATABASE [{it}] SET HADR RESUME' -DisableVariables");
         (
             format!("Invoke-Sqlcmd -ServerInstance 'ELM' {query}"),
-            Trial::Worked,
+            StepOutcome::Worked,
         )
     };
     assert_eq!(steps(&report), ["a", "b"].map(resume), "{report}");
@@ -380,10 +380,10 @@ fn a_failed_witness_is_replaced_on_the_copy_with_what_suits_the_cluster() {
     for (edits, command) in cases {
         let report = explain_listing("listings/witness-failed.txt", edits, SQL_STARTS);
         let steps = steps(&report);
-        assert_eq!(steps[0].1, Trial::Worked, "{report}");
+        assert_eq!(steps[0].1, StepOutcome::Worked, "{report}");
         assert_eq!(
             steps[1..],
-            [(command.to_owned(), Trial::Worked)],
+            [(command.to_owned(), StepOutcome::Worked)],
             "{report}"
         );
     }
@@ -402,7 +402,7 @@ fn without_quorum_the_witness_is_replaced_after_the_nodes_have_started() {
     );
     let replay = &report.incidents[0].replays[0];
     assert!(replay.fault.ends_with("loss of the witness"), "{report}");
-    let step = (NEW_SHARE.to_owned(), Trial::Worked);
+    let step = (NEW_SHARE.to_owned(), StepOutcome::Worked);
     assert!(steps(&report).contains(&step), "{report}");
 }
 
@@ -459,7 +459,7 @@ scenario: [{ run: 2m }, { fault: { node: LOST, do: power-off }, run: 5m }]"
         let stranded = (survivor == "n3").then_some("tool stayed down");
         assert_eq!(quorum.remark.as_deref(), stranded, "{report}");
         assert!(failover.commands[0].contains(survivor), "{report}");
-        assert_eq!(failover.trial, Trial::Worked, "{report}");
+        assert_eq!(failover.trial, StepOutcome::Worked, "{report}");
     }
 }
 

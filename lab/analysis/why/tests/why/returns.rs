@@ -96,7 +96,7 @@ fn a_disk_of_the_core_group_is_the_witness() {
     // The copy keeps quorum by its dynamic votes, so all its machines are turned off.
     let report = with_listing(&rows, "Up");
     let forced = report.recovery.steps.last().unwrap();
-    assert_eq!(forced.trial, why::Trial::Worked, "{report}");
+    assert_eq!(forced.trial, why::StepOutcome::Worked, "{report}");
 }
 
 #[test]

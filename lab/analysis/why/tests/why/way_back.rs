@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use why::{DownKind, Report, Step, Trial};
+use why::{DownKind, Report, Step, StepOutcome};
 
 use super::broken::{Broken, GROUP, Input};
 use super::commands::{COMMAND_TAKES, Goal, object, run_command};
@@ -192,7 +192,7 @@ impl Case<'_> {
             lab.run(COMMAND_TAKES);
         }
         goals.retain(|it| !it.is_met(lab));
-        if step.trial == Trial::Worked && !goals.is_empty() {
+        if step.trial == StepOutcome::Worked && !goals.is_empty() {
             self.tally
                 .wrong
                 .push(format!("\"worked\" is false, {goals:?}: {}", step.text));
@@ -207,7 +207,7 @@ impl Case<'_> {
 
     fn count(&mut self, steps: &[&Step]) {
         self.tally.working += 1;
-        self.tally.confirmed += u32::from(steps.iter().all(|it| it.trial == Trial::Worked));
+        self.tally.confirmed += u32::from(steps.iter().all(|it| it.trial == StepOutcome::Worked));
     }
 
     /// Takes the steps that are no alternatives, with the repairs that they name. If a role stays
@@ -218,7 +218,7 @@ impl Case<'_> {
             .recovery
             .steps
             .iter()
-            .filter(|it| it.trial != Trial::Outside);
+            .filter(|it| it.trial != StepOutcome::Outside);
         let (alternatives, steps): (Vec<_>, Vec<_>) = all.partition(|it| it.is_alternative);
         let (mut lab, mut has_worked) = (self.lab.clone(), true);
         for step in &steps {
@@ -235,7 +235,7 @@ impl Case<'_> {
             .recovery
             .steps
             .iter()
-            .filter(|it| it.trial == Trial::Outside);
+            .filter(|it| it.trial == StepOutcome::Outside);
         if outside.any(|it| has_command(it, "end_of_log_lsn")) && !lab.serves(GROUP) {
             let replicas = lab.names(lab.group().unwrap().replicas());
             let best = replicas
