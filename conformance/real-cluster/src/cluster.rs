@@ -156,7 +156,7 @@ impl Cluster {
                 .iter()
                 .filter(|it| it.speaker.is_some() || self.clock.now() > end);
             self.away
-                .extend(round.flat_map(Polls::awaited).map(|it| it.0));
+                .extend(round.flat_map(Polls::awaited).map(|(alias, _)| alias));
         }
     }
 

@@ -42,7 +42,7 @@ pub(crate) fn admit(operation: &RemoteOperation, file: &RealCluster) -> Result<(
             }
         }
         RemoteOperation::AddRecorder { policy, .. } => {
-            policy.iter().try_for_each(|it| no_watchdog(&it.0))
+            policy.iter().try_for_each(|(name, _)| no_watchdog(name))
         }
         _ => Ok(()),
     }

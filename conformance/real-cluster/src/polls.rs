@@ -113,7 +113,10 @@ impl Polls {
         let rank = |(node, look): &(&String, &Look)| {
             (look.view().count(), Some(*node) != self.speaker.as_ref())
         };
-        self.speaker = self.members().min_by_key(rank).map(|it| it.0.clone());
+        self.speaker = self
+            .members()
+            .min_by_key(rank)
+            .map(|(alias, _)| alias.clone());
     }
 
     /// Begins the polls of the user's objects that are due, and takes one answer that has come.
@@ -163,9 +166,13 @@ impl Polls {
             let look = it.look.as_ref().ok().filter(|it| it.member().is_some())?;
             Some((node, it.began, look))
         });
-        let newest = all.clone().map(|it| it.1).max().unwrap_or_default();
-        all.filter(move |it| it.1 + LAG_MAX >= newest)
-            .map(|it| (it.0, it.2))
+        let newest = all
+            .clone()
+            .map(|(_, began, _)| began)
+            .max()
+            .unwrap_or_default();
+        all.filter(move |(_, began, _)| *began + LAG_MAX >= newest)
+            .map(|(alias, _, look)| (alias, look))
     }
 
     pub(crate) fn of(&self, alias: &str) -> Option<&Look> {

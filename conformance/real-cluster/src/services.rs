@@ -70,7 +70,7 @@ impl Services {
             }),
             _ => !is_answered(name),
         };
-        let down = services.iter().filter(is_down).map(|it| it.0);
+        let down = services.iter().filter(is_down).map(|(name, _)| name);
         let mut down = Vec::from_iter(down.chain(&clients.silent).cloned());
         down.sort();
         down.dedup();

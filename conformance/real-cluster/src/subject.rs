@@ -45,8 +45,12 @@ const OVERRUN_MAX: Duration = Duration::from_secs(2);
 pub(crate) const OUT_OF_TIME: &str =
     "the time of the profile is over, and an earlier case has not passed; run this case by its id";
 
-/// A start time and an end time.
-type Span = (Duration, Duration);
+/// The times at which something began and ended.
+#[derive(Clone, Copy, Debug, Default)]
+struct Span {
+    began: Duration,
+    ended: Duration,
+}
 
 #[derive(Debug)]
 pub(crate) struct Real {
@@ -133,10 +137,13 @@ impl Real {
             let changed = self
                 .change(&batch, false)
                 .inspect_err(|why| self.distrust(broken(why)));
-            let (answer, (from, to)) = changed.map_err(broken)?;
+            let (answer, span) = changed.map_err(broken)?;
             // Preparing a fault does not count towards its time.
             if !matches!(batch.first(), Some(RemoteOperation::Expire { .. })) {
-                self.done = (*began.get_or_insert(from), to);
+                self.done = Span {
+                    began: *began.get_or_insert(span.began),
+                    ..span
+                };
             }
             if !answer.ok {
                 return Ok(PlainReply::Refused(answer.code, answer.text));
@@ -178,7 +185,8 @@ impl Real {
             .faults
             .after(&mut guarded.cluster, batch)?
             .unwrap_or(ended);
-        Ok((answer, (began, ended.since(self.began) * survey.file.speed)))
+        let ended = ended.since(self.began) * survey.file.speed;
+        Ok((answer, Span { began, ended }))
     }
 
     fn distrust(&mut self, why: Refusal) {
@@ -196,7 +204,7 @@ impl Real {
             // node boots.
             let is_exact = !batch.iter().any(RemoteOperation::is_hook);
             match self.change(&batch, true) {
-                Ok((_, (_, ended))) if is_exact && ended > due + OVERRUN_MAX => {
+                Ok((_, Span { ended, .. })) if is_exact && ended > due + OVERRUN_MAX => {
                     let over = (ended - due).as_secs_f32();
                     self.caveat = Some(format!("a fault lasted {over:.1} s too long"));
                 }
@@ -230,8 +238,12 @@ impl Real {
         if was_blocked || self.observer.runs_twice() || self.observer.records != read {
             self.look_once();
         }
-        (self.looked, self.is_fresh) = ((began, self.now()), true);
-        self.observer.seen.at = self.looked.1;
+        self.looked = Span {
+            began,
+            ended: self.now(),
+        };
+        self.is_fresh = true;
+        self.observer.seen.at = self.looked.ended;
         self.is_routable = !self.has_disturbed && self.observer.seen.quorate();
     }
 
@@ -242,8 +254,8 @@ impl Real {
         if self.is_timed {
             return REST;
         }
-        let took = self.looked.1.saturating_sub(self.looked.0);
-        let calm = self.looked.1.saturating_sub(self.done.1);
+        let took = self.looked.ended.saturating_sub(self.looked.began);
+        let calm = self.looked.ended.saturating_sub(self.done.ended);
         (took.max(calm / 10) / self.script.survey.file.speed).clamp(REST, REST * 10)
     }
 
@@ -387,9 +399,9 @@ impl Subject for Real {
         PollChecks::unchecked()
     }
 
-    fn stopwatch(&self) -> Option<Span> {
-        let least = self.unmet.saturating_sub(self.done.1);
-        Some((least, self.looked.1.saturating_sub(self.done.0)))
+    fn stopwatch(&self) -> Option<(Duration, Duration)> {
+        let least = self.unmet.saturating_sub(self.done.ended);
+        Some((least, self.looked.ended.saturating_sub(self.done.began)))
     }
 
     fn fault(&mut self, fault: &str) -> Result<(), Refusal> {
@@ -456,8 +468,9 @@ impl Subject for Real {
     }
 
     fn lateness(&self) -> Duration {
-        let length = |(began, ended): Span| ended.saturating_sub(began);
-        length(self.done) + length((self.unmet.max(self.done.1), self.looked.1))
+        let unseen_since = self.unmet.max(self.done.ended);
+        self.done.ended.saturating_sub(self.done.began)
+            + self.looked.ended.saturating_sub(unseen_since)
     }
 
     fn observe(&mut self) -> &Observation {
@@ -485,7 +498,7 @@ impl Subject for Real {
             self.has_disturbed || bound > SHORT_WAIT || !self.checks.violations().is_empty();
         self.unmet = Duration::ZERO;
         while !until(self.observe()) {
-            self.unmet = self.looked.0;
+            self.unmet = self.looked.began;
             if bound >= UNDOCUMENTED && self.faults.is_booting() {
                 end = self.now() + bound;
             }

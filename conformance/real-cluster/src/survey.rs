@@ -419,7 +419,7 @@ fn listed<'a>(what: &str, names: impl Iterator<Item = &'a String>) -> Option<Str
 /// Returns the newest release that all of these builds have reached. Builds newer than any known,
 /// and clusters that are not Windows, get the last known release.
 fn release(builds: &[u32]) -> Generation {
-    let reached = |it: &Generation| builds.iter().all(|build| it.system_version().2 <= *build);
+    let reached = |it: &Generation| builds.iter().all(|build| it.build() <= *build);
     Generation::ALL
         .into_iter()
         .rfind(reached)

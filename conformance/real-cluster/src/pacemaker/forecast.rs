@@ -81,7 +81,7 @@ pub(crate) fn last_state(answer: Result<remote_sessions::Answer, Error>) -> Resu
         .and_then(Error::check)
         .map_err(|why| why.within("crm_simulate"))?;
     let last = read(&text).map_err(Error::Hindered)?.pop();
-    last.map(|it| it.1)
+    last.map(|(_, look)| look)
         .ok_or_else(|| Error::Hindered("crm_simulate has printed no state".to_owned()))
 }
 

@@ -65,12 +65,12 @@ impl Binding {
             let volume = plan
                 .model
                 .of_group(id)
-                .find(|it| it.1.parameters.shared_disk().is_some());
+                .find(|(_, resource)| resource.parameters.shared_disk().is_some());
             let name = real(&plan.names.of_group(id));
             let is_replicated = plan
                 .model
                 .of_group(id)
-                .any(|it| it.1.kind().is_replicated());
+                .any(|(_, resource)| resource.kind().is_replicated());
             let (name, kind) = match volume {
                 _ if id == CORE_GROUP => (found.core.clone(), RoleKind::Plain),
                 Some((disk, _)) => (resource(disk), RoleKind::Volume),
@@ -162,8 +162,8 @@ impl Binding {
     pub(super) fn role_named(&self, name: &str) -> Option<GroupId> {
         self.roles
             .iter()
-            .find(|it| it.1.name == name)
-            .map(|it| *it.0)
+            .find(|(_, role)| role.name == name)
+            .map(|(id, _)| *id)
     }
 
     /// Returns whether a role serves clients, so that its interruption needs consent.
@@ -263,8 +263,8 @@ impl Binding {
     pub(super) fn node(&self, name: &str) -> Option<NodeId> {
         self.members
             .iter()
-            .find(|it| it.1.name.eq_ignore_ascii_case(name))
-            .map(|it| *it.0)
+            .find(|(_, member)| member.name.eq_ignore_ascii_case(name))
+            .map(|(id, _)| *id)
     }
 
     pub(super) fn group<'l>(&self, look: &'l Look, role: GroupId) -> Option<&'l Held> {

@@ -68,7 +68,8 @@ impl Clients {
 
     fn find(&self, is_it: impl Fn(&Client) -> bool) -> Option<String> {
         let mut all = self.0.iter();
-        all.find(|it| is_it(it.1)).map(|it| it.0.clone())
+        all.find(|(_, client)| is_it(client))
+            .map(|(name, _)| name.clone())
     }
 
     /// Returns a client whose silence has yet to be explained.
@@ -82,12 +83,15 @@ impl Clients {
     }
 
     pub(super) fn silent(&self) -> impl Iterator<Item = (&String, &Client)> {
-        self.0.iter().filter(|it| it.1.silent_since.is_some())
+        self.0
+            .iter()
+            .filter(|(_, client)| client.silent_since.is_some())
     }
 
     /// Returns the roles whose clients have no answer.
     pub(super) fn unanswered(&self) -> impl Iterator<Item = GroupId> {
-        self.silent().flat_map(|it| it.1.roles.iter().copied())
+        self.silent()
+            .flat_map(|(_, client)| client.roles.iter().copied())
     }
 }
 

@@ -120,7 +120,7 @@ impl RealTarget<'_> {
                     members.intersection(
                         self.polls
                             .members()
-                            .filter_map(|it| binding.node(&it.1.host))
+                            .filter_map(|(_, look)| binding.node(&look.host))
                             .collect(),
                     ),
                 ),
@@ -167,7 +167,7 @@ impl RealTarget<'_> {
         let is_logged = self
             .events
             .iter()
-            .any(|(at, _, it)| *at >= since && it.text.contains(resource));
+            .any(|it| it.at >= since && it.logged.text.contains(resource));
         let has_changed = self
             .seen
             .states

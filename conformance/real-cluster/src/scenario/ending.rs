@@ -6,6 +6,7 @@ use std::time::Duration;
 use base::{GroupId, NodeId, Timestamp};
 use lab_session::claims::Mismatch;
 
+use super::target::NodeEvent;
 use super::{RealTarget, RoleState, RollbackStep};
 use crate::error::Error;
 use crate::look::{Hindrance, Look};
@@ -193,10 +194,13 @@ impl RealTarget<'_> {
         let logged = self
             .events
             .iter()
-            .filter(|it| !it.2.text.is_empty())
-            .map(|(at, node, it)| {
+            .filter(|it| !it.logged.text.is_empty())
+            .map(|NodeEvent { at, node, logged }| {
                 let node = self.binding.plan.names.of_node(*node);
-                (*at, format!("{node} logged event {}: {}", it.id, it.text))
+                (
+                    *at,
+                    format!("{node} logged event {}: {}", logged.id, logged.text),
+                )
             });
         let listed = self.planned.known_failures.iter();
         logged

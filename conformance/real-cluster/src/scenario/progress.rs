@@ -143,11 +143,11 @@ impl RealTarget<'_> {
         let endangered = self
             .binding
             .aliases()
-            .filter(|it| is_fault && job.nodes.contains(it.0));
+            .filter(|(node, _)| is_fault && job.nodes.contains(*node));
         self.jobs.push(Order {
             id,
             job: job.clone(),
-            endangered: endangered.map(|it| it.1).collect(),
+            endangered: endangered.map(|(_, alias)| alias).collect(),
         });
     }
 
@@ -176,7 +176,7 @@ impl RealTarget<'_> {
             .polls
             .speaker
             .iter()
-            .chain(self.polls.members().map(|it| it.0));
+            .chain(self.polls.members().map(|(alias, _)| alias));
         let members = Vec::from_iter(members.filter(|it| !leaving.contains(&it.as_str())));
         let cluster = &mut self.guarded.cluster;
         members
@@ -216,7 +216,11 @@ impl RealTarget<'_> {
     /// Begins the repairs of timed faults that are due, and collects their results.
     fn heal_timed_faults(&mut self) {
         let now = self.now;
-        for (id, _) in Vec::from_iter(self.progress.timed.extract_if(.., |it| it.1 <= now)) {
+        for (id, _) in Vec::from_iter(
+            self.progress
+                .timed
+                .extract_if(.., |(_, until)| *until <= now),
+        ) {
             let job = self.translator.heal(id);
             // The complement of a step's id is that of its repair.
             self.begin(!id, Ok(job), &BTreeSet::new(), None);
@@ -225,7 +229,7 @@ impl RealTarget<'_> {
             self.progress
                 .underway
                 .range(usize::MAX / 2..)
-                .map(|it| *it.0),
+                .map(|(id, _)| *id),
         ) {
             if let Some(Err(why)) = self.take_result(id) {
                 self.raise(

@@ -63,6 +63,15 @@ impl std::fmt::Display for Obstacle {
     }
 }
 
+/// The wait for the current obstacle.
+#[derive(Debug)]
+struct Wait {
+    obstacle: Obstacle,
+    since: Timestamp,
+    /// Whether the user was told.
+    is_told: bool,
+}
+
 /// The state of the waits for a cluster.
 #[derive(Debug, Default)]
 pub(super) struct Readiness {
@@ -70,8 +79,7 @@ pub(super) struct Readiness {
     restarted: BTreeMap<GroupId, RoleState>,
     /// The services that have stayed so, each with that node.
     checked: BTreeSet<(GroupId, Option<NodeId>)>,
-    /// The current obstacle, since when it is waited for, and whether the user was told.
-    waiting: Option<(Obstacle, Timestamp, bool)>,
+    waiting: Option<Wait>,
     /// Whether polls have to read the health of pooled storage.
     pub(super) wants_storage: bool,
     /// The time since which only the answers of clients are waited for.
@@ -153,7 +161,7 @@ impl Binding {
         let interval = match self.is_windows() {
             true => model
                 .of_group(role)
-                .map(|it| model.intervals(it.1, defaults).is_alive_interval)
+                .map(|(_, resource)| model.intervals(resource, defaults).is_alive_interval)
                 .max(),
             false => self.times_of(role).map(|it| it.monitor).max(),
         };
@@ -230,10 +238,14 @@ impl RealTarget<'_> {
             Obstacle::Silence(_) => READY_MAX + self.terms.outage_max,
             _ => READY_MAX,
         };
-        let waiting = self.readiness.waiting.take().filter(|it| it.0 == obstacle);
-        let (_, since, was_told) = waiting.unwrap_or((Obstacle::Contact, self.now, false));
+        let waiting = self
+            .readiness
+            .waiting
+            .take()
+            .filter(|it| it.obstacle == obstacle);
+        let since = waiting.as_ref().map_or(self.now, |it| it.since);
         let is_told = self.now > since + TELL_AFTER;
-        if is_told && !was_told {
+        if is_told && !waiting.is_some_and(|it| it.is_told) {
             (self.guarded.progress)(&format!("waiting for {obstacle}"));
         }
         if self.now > since + limit {
@@ -243,7 +255,11 @@ impl RealTarget<'_> {
             );
             self.raise(Mismatch::Unknown(why), true);
         }
-        self.readiness.waiting = Some((obstacle, since, is_told));
+        self.readiness.waiting = Some(Wait {
+            obstacle,
+            since,
+            is_told,
+        });
         false
     }
 
@@ -323,7 +339,7 @@ impl RealTarget<'_> {
         let mut roles = binding
             .roles
             .iter()
-            .filter(|it| it.1.kind == RoleKind::Replicated);
+            .filter(|(_, role)| role.kind == RoleKind::Replicated);
         let (_, role) = roles.find(|(id, role)| {
             let has_one = |look: &&Look| look.is_synchronized(&role.name);
             let found = aliases()

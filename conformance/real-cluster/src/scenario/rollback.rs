@@ -61,7 +61,7 @@ impl Supervised<'_, '_> {
             self.tick();
         }
         let target = &mut *self.target;
-        let silent = target.clients.silent().next().map(|it| it.0.clone());
+        let silent = target.clients.silent().next().map(|(name, _)| name.clone());
         if let Some(name) = silent.filter(|_| has_passed && target.alarm.is_none()) {
             let why = format!("workload {name} had no answer at the end of the plan");
             target.raise(Mismatch::False(why), true);

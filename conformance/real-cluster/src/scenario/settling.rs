@@ -49,7 +49,10 @@ impl RealTarget<'_> {
         let reports = self.polls.reports.iter().filter(|(alias, it)| {
             it.look.is_ok() && speaker.is_none_or(|speaker| speaker == *alias)
         });
-        let at = reports.map(|it| it.1.began).min().unwrap_or(self.now);
+        let at = reports
+            .map(|(_, report)| report.began)
+            .min()
+            .unwrap_or(self.now);
         // A new speaker's report may be older than the last one of its predecessor.
         if at < self.seen.at {
             return;

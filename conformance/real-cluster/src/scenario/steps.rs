@@ -140,6 +140,14 @@ impl Job {
     }
 }
 
+/// A fault that is in force.
+#[derive(Clone, Debug)]
+struct StandingFault {
+    /// The id of the step that has injected it.
+    step: usize,
+    job: Job,
+}
+
 /// Translates the steps of one run, in their order.
 #[derive(Debug, Clone)]
 pub struct Translator<'b> {
@@ -147,7 +155,7 @@ pub struct Translator<'b> {
     owners: Owners,
     partitions: u32,
     /// The faults in force, each with the id of its step.
-    standing: Vec<(usize, Job)>,
+    standing: Vec<StandingFault>,
     /// The roles that a step has brought online, wholly or in part.
     pub(super) started: BTreeSet<GroupId>,
 }
@@ -200,34 +208,41 @@ impl<'b> Translator<'b> {
             self.started.insert(role);
         }
         if matches!(step.kind, StepKind::Fault(_)) && !job.is_repair {
-            self.standing.push((id, job.clone()));
+            self.standing.push(StandingFault {
+                step: id,
+                job: job.clone(),
+            });
         }
         Ok(job)
     }
 
     /// Returns the job that ends the fault of a step.
     pub fn heal(&mut self, id: usize) -> Job {
-        Job::repair(self.standing.extract_if(.., |it| it.0 == id).map(|it| it.1))
+        Job::repair(
+            self.standing
+                .extract_if(.., |it| it.step == id)
+                .map(|it| it.job),
+        )
     }
 
     /// Returns whether a fault is in force that may reach a role at any time, such as one of an
     /// array.
     pub(super) fn has_latent_fault(&self) -> bool {
         let is_prompt = |it: &Effect| matches!(it, Effect::Gone { .. } | Effect::Split(_));
-        let mut faults = self.standing.iter().map(|it| &it.1);
+        let mut faults = self.standing.iter().map(|it| &it.job);
         faults.any(|it| it.is_manual() && !it.effects.iter().any(is_prompt))
     }
 
     /// Returns whether a fault is in force that has to be undone.
     pub(super) fn has_lasting_fault(&self) -> bool {
-        let mut faults = self.standing.iter().map(|it| &it.1);
+        let mut faults = self.standing.iter().map(|it| &it.job);
         faults.any(|it| it.is_manual() || it.effects.iter().any(Effect::lasts))
     }
 
     /// Returns the job that ends all faults and restores these roles, as the rollback does.
     #[must_use]
     pub fn rollback(self, roles: &BTreeSet<GroupId>) -> Job {
-        let mut job = Job::repair(self.standing.into_iter().map(|it| it.1));
+        let mut job = Job::repair(self.standing.into_iter().map(|it| it.job));
         job.operations
             .extend(self.binding.restoration(roles, &self.started));
         job
@@ -382,9 +397,9 @@ impl<'b> Translator<'b> {
         let ended = Job::repair(
             self.standing
                 .extract_if(.., |it| {
-                    !it.1.nodes.is_empty() && it.1.nodes.difference(nodes).is_empty()
+                    !it.job.nodes.is_empty() && it.job.nodes.difference(nodes).is_empty()
                 })
-                .map(|it| it.1),
+                .map(|it| it.job),
         );
         match ended.operations.is_empty() {
             true => Job {
@@ -420,8 +435,8 @@ impl<'b> Translator<'b> {
     fn roles_on(&self, nodes: NodeSet) -> BTreeSet<GroupId> {
         self.owners
             .iter()
-            .filter(|it| nodes.contains(*it.1))
-            .map(|it| *it.0)
+            .filter(|(_, owner)| nodes.contains(**owner))
+            .map(|(role, _)| *role)
             .collect()
     }
 

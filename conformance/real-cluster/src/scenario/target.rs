@@ -76,6 +76,13 @@ pub(super) struct Alarm {
     pub(super) is_urgent: bool,
 }
 
+/// An event of a node's logs, with the time of the poll that has read it.
+pub(super) struct NodeEvent {
+    pub(super) at: Timestamp,
+    pub(super) node: NodeId,
+    pub(super) logged: Logged,
+}
+
 /// A real cluster on which a scenario is played. [`Self::finish`] sums the run up.
 pub struct RealTarget<'a> {
     pub(super) binding: &'a Binding,
@@ -85,7 +92,7 @@ pub struct RealTarget<'a> {
     pub(super) polls: Polls,
     /// The last record that was read from each node's logs.
     records: BTreeMap<String, Records>,
-    pub(super) events: VecDeque<(Timestamp, NodeId, Logged)>,
+    pub(super) events: VecDeque<NodeEvent>,
     pub(super) mark: Mark,
     pub(super) translator: Translator<'a>,
     pub(super) jobs: Jobs,
@@ -200,7 +207,7 @@ impl<'a> RealTarget<'a> {
 
     /// Notes something that the record has to mention.
     pub(super) fn note(&mut self, at: Timestamp, what: String) {
-        let is_repeated = self.notes.last().is_some_and(|it| it.1 == what);
+        let is_repeated = self.notes.last().is_some_and(|(_, last)| *last == what);
         if !is_repeated && self.notes.len() < NOTES_MAX {
             self.notes.push((at, what));
         }
@@ -235,7 +242,7 @@ impl<'a> RealTarget<'a> {
     }
 
     fn take_report(&mut self, alias: &str, events: Vec<Logged>) {
-        let Some((node, _)) = self.binding.aliases().find(|it| it.1 == alias) else {
+        let Some((node, _)) = self.binding.aliases().find(|(_, own)| *own == alias) else {
             return;
         };
         if self.polls.of(alias).is_none() && !self.jobs.uses(alias) && self.undoing.is_none() {
@@ -243,7 +250,11 @@ impl<'a> RealTarget<'a> {
         }
         self.check_events(node, &events);
         self.events
-            .extend(events.into_iter().map(|it| (self.now, node, it)));
+            .extend(events.into_iter().map(|logged| NodeEvent {
+                at: self.now,
+                node,
+                logged,
+            }));
         self.events
             .drain(..self.events.len().saturating_sub(EVENTS_MAX));
         self.follow();

@@ -22,6 +22,13 @@ use crate::states::{NodeStatus, State};
 /// How long a cluster must be quiet after a fault, until nothing more is put down to it.
 const AFTERMATH: Duration = Duration::from_secs(10);
 
+/// The nodes that `exec` steps have run on, and the time up to which these may cause failures.
+#[derive(Clone, Copy, Debug)]
+struct Commanded {
+    nodes: NodeSet,
+    until: Timestamp,
+}
+
 /// What the steps so far explain.
 #[derive(Debug, Default)]
 pub(super) struct Planned {
@@ -37,8 +44,7 @@ pub(super) struct Planned {
     steps_until: Timestamp,
     clients_until: Timestamp,
     faults_until: Timestamp,
-    /// The nodes that `exec` steps have run on, and the time up to which these may cause failures.
-    commanded: Option<(NodeSet, Timestamp)>,
+    commanded: Option<Commanded>,
     /// The nodes that may be no members, and those of them that are known to be none.
     pub(super) leaving: NodeSet,
     pub(super) gone: NodeSet,
@@ -84,7 +90,7 @@ impl Planned {
             paused: binding.paused(),
             with_quorum: binding.roles.keys().filter_map(state).collect(),
             known_failures: look.failures.iter().map(|it| (it.clone(), None)).collect(),
-            known_conditions: conditions(look).map(|it| it.0.clone()).collect(),
+            known_conditions: conditions(look).map(|(what, _)| what.clone()).collect(),
             ..Self::default()
         }
     }
@@ -200,8 +206,11 @@ impl RealTarget<'_> {
         let planned = &mut self.planned;
         planned.explain(&roles, &BTreeSet::new());
         planned.open(true);
-        let earlier = planned.commanded.filter(|it| it.1 == Timestamp::NEVER);
-        planned.commanded = Some((on.union(earlier.unwrap_or_default().0), Timestamp::NEVER));
+        let earlier = planned.commanded.filter(|it| it.until == Timestamp::NEVER);
+        planned.commanded = Some(Commanded {
+            nodes: earlier.map_or(on, |it| on.union(it.nodes)),
+            until: Timestamp::NEVER,
+        });
         (planned.leaving, planned.paused, planned.returned) = (nodes, nodes, NodeSet::EMPTY);
         planned.held_until = planned.held_until.max(self.now + time);
     }
@@ -236,13 +245,15 @@ impl RealTarget<'_> {
     /// Notes each new fencing, and ends the test at a new maintenance mode.
     pub(super) fn check_conditions(&mut self) {
         let all = self.polls.cluster().into_iter().flat_map(conditions);
-        let new = all.filter(|it| self.planned.known_conditions.insert(it.0.clone()));
-        for (what, is_maintenance) in Vec::from_iter(new.map(|it| (it.0.clone(), it.1))) {
+        let new = all.filter(|(what, _)| self.planned.known_conditions.insert((*what).clone()));
+        for (what, is_maintenance) in
+            Vec::from_iter(new.map(|(what, is_maintenance)| (what.clone(), is_maintenance)))
+        {
             // A command of the user's may begin it on purpose.
             let is_ours = self
                 .planned
                 .commanded
-                .is_some_and(|it| it.1 >= self.seen.at);
+                .is_some_and(|it| it.until >= self.seen.at);
             if is_maintenance && !is_ours {
                 self.note_disturbance(format!("{what}, which no step has asked for"));
             }
@@ -268,16 +279,16 @@ impl RealTarget<'_> {
         let open = planned
             .changes
             .iter()
-            .filter(|it| *it.1 == Timestamp::NEVER);
+            .filter(|(_, until)| **until == Timestamp::NEVER);
         let mut roles = std::mem::take(&mut planned.drifted);
         // Only the return of a node makes a move of the cluster's own a consequence of the test.
         roles.retain(|it| planned.has_returned && planned.changes.contains_key(it));
-        roles.extend(open.map(|it| *it.0));
+        roles.extend(open.map(|(role, _)| *role));
         for until in planned
             .changes
             .values_mut()
             .chain(planned.failures.values_mut())
-            .chain(planned.commanded.as_mut().map(|it| &mut it.1))
+            .chain(planned.commanded.as_mut().map(|it| &mut it.until))
             .chain([
                 &mut planned.steps_until,
                 &mut planned.clients_until,

@@ -57,7 +57,7 @@ impl RealTarget<'_> {
             .roles
             .keys()
             .filter_map(|id| Some((*id, self.group(*id).ok()?.owners)));
-        let (role, owners) = roles.find(|it| it.1.len() > 1)?;
+        let (role, owners) = roles.find(|(_, owners)| owners.len() > 1)?;
         Some(format!(
             "{} ran on {} at once",
             self.binding.role_name(role),
@@ -71,11 +71,14 @@ impl RealTarget<'_> {
             one.view()
                 .any(|it| it.name.eq_ignore_ascii_case(&other.host))
         };
-        self.polls.members().map(|it| it.1).filter(move |it| {
-            self.polls
-                .cluster()
-                .is_some_and(|own| !sees(own, it) && !sees(it, own))
-        })
+        self.polls
+            .members()
+            .map(|(_, look)| look)
+            .filter(move |it| {
+                self.polls
+                    .cluster()
+                    .is_some_and(|own| !sees(own, it) && !sees(it, own))
+            })
     }
 
     fn look(&self) -> Observed<&Look> {
@@ -274,8 +277,10 @@ impl ClusterView for RealTarget<'_> {
         if self.binding.survey.file.kind != ClusterKind::Windows {
             return Err(unknown("events"));
         }
-        let is_logged = self.events.iter().any(|(at, node, it)| {
-            *at >= self.mark.at && nodes.contains(*node) && u32::from(it.id) == id
+        let is_logged = self.events.iter().any(|event| {
+            event.at >= self.mark.at
+                && nodes.contains(event.node)
+                && u32::from(event.logged.id) == id
         });
         match nodes
             .difference(self.planned.gone)

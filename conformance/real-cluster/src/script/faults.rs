@@ -106,7 +106,9 @@ impl Survey {
 
     fn addresses(&self, nodes: &[Member], is_cut: &dyn Fn(usize) -> bool) -> Vec<String> {
         let networks = self.setup.networks.iter().enumerate();
-        let adapters = networks.filter(|it| is_cut(it.0)).flat_map(|it| it.1);
+        let adapters = networks
+            .filter(|(index, _)| is_cut(*index))
+            .flat_map(|(_, adapters)| adapters);
         let theirs = adapters.filter(|it| nodes.iter().any(|node| node.name == it.node));
         theirs
             .map(|it| it.address.clone())

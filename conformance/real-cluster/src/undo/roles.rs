@@ -141,7 +141,7 @@ impl Restoration {
             .is_some_and(|it| pacemaker::is_busy(&look, it));
         let (mut due, now) = (Vec::new(), supervisor.now());
         let all = self.entries.iter_mut().enumerate();
-        for (index, entry) in all.filter(|it| it.1.status == Status::Open) {
+        for (index, entry) in all.filter(|(_, entry)| entry.status == Status::Open) {
             let is_unanswered = supervisor.is_unanswered(&entry.role.name);
             entry.observe(&look, &failures, is_unanswered, is_pacemaker);
             match entry.next(&look) {
@@ -160,7 +160,7 @@ impl Restoration {
                 _ => {}
             }
         }
-        due.sort_by_key(|it| it.0);
+        due.sort_by_key(|(rank, ..)| *rank);
         let mut waits = Ok(false);
         for ((_, follows), index, owner) in due {
             let objection = match is_pacemaker {

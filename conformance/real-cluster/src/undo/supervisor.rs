@@ -80,7 +80,7 @@ impl dyn Supervisor + '_ {
                 return self.guarded().cluster.look(&BTreeMap::new());
             };
             let is_new = |it: &String| polls.reports.get(it).is_some_and(|it| it.began >= began);
-            let members = polls.members().map(|it| it.0);
+            let members = polls.members().map(|(alias, _)| alias);
             let speaker = polls.speaker.iter().chain(members).find(|it| is_new(it));
             let is_awaited =
                 |it: &String| !is_new(it) && (speaker.is_none() || polls.answers(it, now));

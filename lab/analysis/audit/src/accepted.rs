@@ -110,5 +110,8 @@ fn is_same_cause(typed: &str, cause: &str) -> bool {
         words.join(" ").to_lowercase()
     };
     let (typed, cause) = (plain(typed), plain(cause));
-    typed == cause || typed.split_once(": ").is_some_and(|it| it.1 == cause)
+    typed == cause
+        || typed
+            .split_once(": ")
+            .is_some_and(|(_, rest)| rest == cause)
 }

@@ -349,7 +349,7 @@ fn roles(
         let online = || {
             model
                 .of_group(*id)
-                .filter(|it| observer.resource(it.0).state() == Some(ResourceState::Online))
+                .filter(|(id, _)| observer.resource(*id).state() == Some(ResourceState::Online))
         };
         let instance = online().find_map(|(resource, _)| {
             let instances = &session.world().plan.products.sql.get(&resource)?.instances;
@@ -370,9 +370,9 @@ fn roles(
                 .owner()
                 .map(|it| session.world().plan.names.of_node(it)),
             main: online()
-                .filter_map(|it| Some((rank_as_main(it.1.kind())?, &it.1.name)))
-                .min_by_key(|it| it.0)
-                .map(|it| it.1.clone()),
+                .filter_map(|(_, resource)| Some((rank_as_main(resource.kind())?, &resource.name)))
+                .min_by_key(|(rank, _)| *rank)
+                .map(|(_, name)| name.clone()),
             has_storage: online().chain(of_instance).any(|(id, it)| {
                 it.kind().runner() == Runner::Disk
                     || machines.get(&id).is_some_and(|it| it.volume.is_some())
@@ -380,16 +380,16 @@ fn roles(
             copies: Copies::of(subject, *id, session.world(), observer.quorate()),
             networks: networks.get(&settings.name).cloned().unwrap_or_default(),
             names: online()
-                .filter_map(|it| CachedName::of(session.world(), it.1))
+                .filter_map(|(_, resource)| CachedName::of(session.world(), resource))
                 .collect(),
-            needs: online().map(|it| it.0).collect(),
+            needs: online().map(|(id, _)| id).collect(),
         };
         Some((*id, role))
     };
-    let is_role = |it: &(&GroupId, &top::rcm::model::GroupSettings)| {
-        it.0.0 != 0
-            && it.1.name != lab_file::model::core::AVAILABLE_STORAGE
-            && !subject.is_left_out(&it.1.name)
+    let is_role = |(id, group): &(&GroupId, &top::rcm::model::GroupSettings)| {
+        **id != top::rcm::model::CORE_GROUP
+            && group.name != lab_file::model::core::AVAILABLE_STORAGE
+            && !subject.is_left_out(&group.name)
     };
     model
         .groups

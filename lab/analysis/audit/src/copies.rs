@@ -156,7 +156,10 @@ impl Report {
     pub(crate) fn data_at_risk(&self) -> Vec<String> {
         let clause = |(risk, writes): (DataAtRisk, &str)| {
             let all = self.failures.iter().flat_map(|it| &it.data_at_risk);
-            let roles = BTreeSet::from_iter(all.filter(|it| *it.1 == risk).map(|it| it.0.clone()));
+            let roles = BTreeSet::from_iter(
+                all.filter(|(_, own)| **own == risk)
+                    .map(|(role, _)| role.clone()),
+            );
             let roles = some_of(&Vec::from_iter(roles));
             (!roles.is_empty()).then(|| format!("data at risk with its site: {writes} {roles}"))
         };

@@ -77,8 +77,8 @@ impl fmt::Display for FailureKind {
         f.write_str(
             Self::ALL
                 .iter()
-                .find(|it| it.0 == *self)
-                .map_or("", |it| it.1),
+                .find(|(kind, _)| *kind == *self)
+                .map_or("", |(_, word)| *word),
         )
     }
 }
@@ -87,9 +87,9 @@ impl FromStr for FailureKind {
     type Err = String;
 
     fn from_str(word: &str) -> Result<Self, String> {
-        let found = Self::ALL.iter().find(|it| it.1 == word);
+        let found = Self::ALL.iter().find(|(_, own)| *own == word);
         found
-            .map(|it| it.0)
+            .map(|(kind, _)| *kind)
             .ok_or_else(|| format!("`{word}` is not a kind of failure"))
     }
 }
@@ -262,7 +262,7 @@ fn pairs(parts: &[Part]) -> Vec<Failure> {
         for (other, second) in parts
             .iter()
             .enumerate()
-            .filter(|it| it.1.kind != FailureKind::Drain && !first.covers(it.1))
+            .filter(|(_, second)| second.kind != FailureKind::Drain && !first.covers(second))
         {
             let is_new = first.kind == FailureKind::Drain || (one < other && !second.covers(first));
             let orders = is_new

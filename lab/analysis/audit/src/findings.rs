@@ -59,7 +59,7 @@ pub(crate) struct Diagnosis {
 
 impl Diagnosis {
     pub(crate) fn of(
-        cluster: (&Subject, &Baseline),
+        cluster @ (_, baseline): (&Subject, &Baseline),
         (failures, outcomes): (&[&Failure], &[Outcome]),
         fail_on: &[FailureKind],
         progress: Progress<'_>,
@@ -72,7 +72,7 @@ impl Diagnosis {
             .iter()
             .zip(outcomes)
             .map(|(failure, outcome)| Harm {
-                baseline: cluster.1,
+                baseline,
                 failure,
                 outcome,
             });
@@ -82,7 +82,7 @@ impl Diagnosis {
         harms
             .clone()
             .enumerate()
-            .filter(|it| !fail_on.contains(&it.1.failure.kind()))
+            .filter(|(_, harm)| !fail_on.contains(&harm.failure.kind()))
             .for_each(|(at, it)| diagnosis.explain_unavoidable(at, &it));
         let remedies = Search::of(cluster).map(|it| it.all()).unwrap_or_default();
         let pairs = remedies

@@ -100,8 +100,8 @@ impl Report {
             let down = it
                 .outages
                 .iter()
-                .filter(|it| it.1.stays_down && roles.contains(it.0));
-            Vec::from_iter(down.map(|it| it.0.clone()))
+                .filter(|(role, outage)| outage.stays_down && roles.contains(*role));
+            Vec::from_iter(down.map(|(role, _)| role.clone()))
         };
         let behind = |it: &PlayedFailure| {
             Vec::from_iter(it.undrained.iter().filter(|it| roles.contains(it)).cloned())

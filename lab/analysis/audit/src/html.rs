@@ -245,7 +245,8 @@ fn list((heading, lines): &Section) -> String {
 
 /// Returns the timeline of the failure with the index `at` in the report, as HTML.
 fn replay(at: usize, played: &PlayedFailure) -> String {
-    let first = (0, capitalized(&played.failure));
+    let title = capitalized(&played.failure);
+    let first = (0, title.clone());
     let rows = [&first]
         .into_iter()
         .chain(played.timeline.iter().take(ROWS_MAX));
@@ -260,7 +261,7 @@ fn replay(at: usize, played: &PlayedFailure) -> String {
         ["Time", "Event"],
         rows.chain([vec![Cell::plain(""), Cell::plain(&last)]]),
     );
-    format!("<h3 id=replay-{}>{}</h3>{table}", at + 1, Text(&first.1))
+    format!("<h3 id=replay-{}>{}</h3>{table}", at + 1, Text(&title))
 }
 
 fn capitalized(text: &str) -> String {

@@ -218,7 +218,7 @@ fn form_without_odd_roles(
     let mut subject = subject.clone();
     let left_out = options.acceptance.left_out.iter();
     subject.left_out = left_out.map(|it| it.role.to_lowercase()).collect();
-    let baseline = Baseline::form(&subject, &[])?;
+    let mut baseline = Baseline::form(&subject, &[])?;
     let odd_roles = |subject: &Subject, baseline: &Baseline| {
         Some(
             subject
@@ -226,13 +226,12 @@ fn form_without_odd_roles(
                 .differing_roles(baseline.snapshot.as_ref()?),
         )
     };
-    let mut last = (subject, baseline);
     for _ in 0..ROUNDS_MAX {
-        let Some(rest) = odd_roles(&last.0, &last.1).and_then(|it| last.0.without(&it)) else {
+        let Some(rest) = odd_roles(&subject, &baseline).and_then(|it| subject.without(&it)) else {
             break;
         };
-        let baseline = Baseline::form(&rest, &[])?;
-        last = (rest, baseline);
+        baseline = Baseline::form(&rest, &[])?;
+        subject = rest;
     }
-    Ok(last)
+    Ok((subject, baseline))
 }

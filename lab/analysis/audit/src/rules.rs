@@ -40,8 +40,8 @@ impl Audit {
 }
 
 fn note(kind: NoteKind, tight: &[(FailureKind, BTreeSet<&str>)]) -> Option<Note> {
-    let failures = crate::headline::phrases(tight.iter().map(|it| it.0), " or ");
-    let rules = BTreeSet::from_iter(tight.iter().flat_map(|it| &it.1));
+    let failures = crate::headline::phrases(tight.iter().map(|(kind, _)| *kind), " or ");
+    let rules = BTreeSet::from_iter(tight.iter().flat_map(|(_, rules)| rules));
     (!rules.is_empty()).then(|| Note {
         kind,
         text: format!("affinity rules that labs lack may keep a role offline after {failures}"),

@@ -266,7 +266,7 @@ pub(crate) fn extended(text: &str, overlays: &[String]) -> Result<Lab, Error> {
         .zip(&texts)
         .map(|(name, it)| (name.as_str(), it.as_str()))
         .collect();
-    let checked = lab_file::check_among(files.last().map_or("", |it| it.0), &files);
+    let checked = lab_file::check_among(files.last().map_or("", |(name, _)| name), &files);
     let error = checked
         .diagnostics
         .iter()

@@ -94,7 +94,7 @@ impl Symmetry {
                 let node = it.node().or(owner.filter(|_| role.is_some()));
                 (
                     it.kind,
-                    role.map_or(&it.object, |it| &it.1),
+                    role.map_or(&it.object, |(_, stand_in)| stand_in),
                     node.map(|it| self.classes.get(it)),
                 )
             });
@@ -138,7 +138,10 @@ impl Symmetry {
             .filter_map(|(one, other)| one.node().zip(other.node()))
         {
             // Swap two entries, so that the mapping stays a permutation.
-            let displaced = nodes.iter().find(|it| *it.1 == to).map_or(to, |it| *it.0);
+            let displaced = nodes
+                .iter()
+                .find(|(_, image)| **image == to)
+                .map_or(to, |(node, _)| *node);
             let before = nodes.get(from).copied().unwrap_or(from);
             nodes.insert(displaced, before);
             nodes.insert(from, to);

@@ -198,7 +198,7 @@ impl Report {
             ("where", some_of(&finding.objects)),
             ("roles", roles),
         ];
-        for (label, words) in rows.iter().filter(|it| !it.1.is_empty()) {
+        for (label, words) in rows.iter().filter(|(_, words)| !words.is_empty()) {
             writeln!(text, "   {label:6} {}", one_line(words))?;
         }
         if let Some(change) = &finding.change {

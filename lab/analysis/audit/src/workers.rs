@@ -33,6 +33,6 @@ pub fn in_parallel<T: Sync, R: Send, Error: Send>(
             .flat_map(|it| it.join().unwrap_or_else(|it| std::panic::resume_unwind(it)));
         work().into_iter().chain(theirs).collect::<Vec<_>>()
     });
-    results.sort_by_key(|it| it.0);
-    results.into_iter().map(|it| it.1).collect()
+    results.sort_by_key(|(index, _)| *index);
+    results.into_iter().map(|(_, result)| result).collect()
 }

@@ -93,7 +93,7 @@ impl Zones {
             .nodes
             .iter()
             .find(|it| is_it(&it.name) || it.name.eq_ignore_ascii_case(name));
-        let zone = || self.members.iter().find(|it| is_it(it.0));
+        let zone = || self.members.iter().find(|(zone, _)| is_it(zone));
         let role = || {
             snapshot
                 .groups
@@ -103,7 +103,7 @@ impl Zones {
                 .clone()
         };
         let found = node.map(|it| Location::Node(it.name.clone()));
-        let found = found.or_else(|| zone().map(|it| Location::Site(it.1.clone())));
+        let found = found.or_else(|| zone().map(|(_, nodes)| Location::Site(nodes.clone())));
         let found = found.or_else(|| role().map(Location::Role));
         let found = found.or(name
             .eq_ignore_ascii_case(OUTSIDE)

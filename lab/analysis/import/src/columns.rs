@@ -211,7 +211,7 @@ fn rule(kind: Kind, name: &str) -> Rule {
     match columns
         .limited
         .iter()
-        .find(|it| it.0.eq_ignore_ascii_case(name))
+        .find(|(column, _)| column.eq_ignore_ascii_case(name))
     {
         Some((_, values)) => Rule::Only(values),
         None if [columns.read, columns.ignored, OF_ALL]
@@ -234,11 +234,11 @@ pub(crate) fn check(kind: Kind, records: &[Record], notes: &mut Notes) {
     for record in records {
         for (name, value) in &record.fields {
             let text = value.to_string();
-            let known = rules
+            let (rule, is_noted) = rules
                 .entry(name)
                 .or_insert_with(|| (rule(kind, name), false));
-            let problem = match known.0 {
-                _ if text.is_empty() || known.1 => continue,
+            let problem = match *rule {
+                _ if text.is_empty() || *is_noted => continue,
                 _ if is_repeated(record, name, value) => {
                     "a listing has two columns of this name; rename one"
                 }
@@ -254,7 +254,7 @@ pub(crate) fn check(kind: Kind, records: &[Record], notes: &mut Notes) {
                 Rule::UnlessFault if reports_fault(&text) => "these values are not understood",
                 _ => continue,
             };
-            known.1 = true;
+            *is_noted = true;
             notes.doubt(problem, &format!("{name} = {text:.40} at {}", record.place));
         }
     }

@@ -58,7 +58,7 @@ impl Differences {
         // form, and they follow from the properties that are compared.
         for (name, value) in listed
             .iter()
-            .filter(|it| it.0 != Hosted::VOLUME && it.0 != "Network")
+            .filter(|(name, _)| *name != Hosted::VOLUME && *name != "Network")
         {
             if !value.to_string().is_empty() || simulated.contains_key(name) {
                 self.check(

@@ -67,9 +67,9 @@ impl Index {
                 .unwrap_or_else(|| self.cut_from(&name));
         };
         let longer = self.positions.range(beginning.to_owned()..);
-        let longer = longer.take_while(|it| it.0.starts_with(beginning));
+        let longer = longer.take_while(|(name, _)| name.starts_with(beginning));
         let mut found: Vec<usize> = longer
-            .flat_map(|it| it.1)
+            .flat_map(|(_, positions)| positions)
             .copied()
             .chain(self.cut_from(beginning))
             .collect();
@@ -114,10 +114,17 @@ pub(crate) fn only(
     ))
 }
 
+/// The listed objects of one kind.
+#[derive(Debug, Default)]
+struct Objects {
+    records: Vec<Record>,
+    index: Index,
+}
+
 /// All listed objects, by kind.
 #[derive(Debug, Default)]
 pub(crate) struct Inventory {
-    objects: BTreeMap<Kind, (Vec<Record>, Index)>,
+    objects: BTreeMap<Kind, Objects>,
     pub(crate) coverage: Coverage,
 }
 
@@ -175,7 +182,11 @@ impl Inventory {
     /// Marks a section of the collector script's output as failed if it has fewer rows than the
     /// script has counted for it.
     fn check_counts(&mut self) {
-        let counts = self.objects.remove(&Kind::Counts).unwrap_or_default().0;
+        let counts = self
+            .objects
+            .remove(&Kind::Counts)
+            .unwrap_or_default()
+            .records;
         for (section, count) in counts.iter().flat_map(|it| &it.fields) {
             let count = count.to_string().parse().unwrap_or(usize::MAX);
             if let Some(kind) = Kind::named(section).filter(|it| self.all(*it).len() < count) {
@@ -188,7 +199,12 @@ impl Inventory {
     /// in a listing of [`NEEDED`].
     fn note_errors(&mut self, notes: &mut Notes) -> Option<String> {
         let mut fatal = None;
-        for error in self.objects.remove(&Kind::Error).unwrap_or_default().0 {
+        for error in self
+            .objects
+            .remove(&Kind::Error)
+            .unwrap_or_default()
+            .records
+        {
             let [section, object, message] =
                 ["Section", "Object", "Message"].map(|it| error.get(it).unwrap_or_default());
             let (kind, text) = (
@@ -203,11 +219,14 @@ impl Inventory {
     }
 
     pub(crate) fn all(&self, kind: Kind) -> &[Record] {
-        self.objects.get(&kind).map_or(&[], |it| &it.0)
+        self.objects.get(&kind).map_or(&[], |it| &it.records)
     }
 
     fn add(&mut self, kind: Kind, records: Vec<Record>) -> Result<(), Problem> {
-        let (known, index) = self.objects.entry(kind).or_default();
+        let Objects {
+            records: known,
+            index,
+        } = self.objects.entry(kind).or_default();
         let earlier = known.len();
         for record in records {
             let key = key(kind, &record).unwrap_or_default();

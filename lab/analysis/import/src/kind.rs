@@ -232,8 +232,9 @@ fn split_remark(state: &str) -> (&str, Option<&str>) {
 /// an unambiguous truncation.
 fn label_for(labels: Labels, text: &str) -> Option<&'static str> {
     let text = text.replace(' ', "");
-    let fits =
-        |it: &&(u32, &str)| text.parse() == Ok(it.0) || may_be_same(&it.1.replace(' ', ""), &text);
+    let fits = |(number, label): &&(u32, &str)| {
+        text.parse() == Ok(*number) || may_be_same(&label.replace(' ', ""), &text)
+    };
     match labels.iter().filter(fits).collect::<Vec<_>>()[..] {
         [(_, word)] => Some(word),
         _ => None,
@@ -272,7 +273,7 @@ impl Kind {
         let marked = MARKS
             .iter()
             .find(|(names, _)| names.iter().all(|it| first.has(it)));
-        match (Self::named(origin), marked.map(|it| it.1)) {
+        match (Self::named(origin), marked.map(|(_, kind)| *kind)) {
             (Some(Self::Unrelated), _) => Some(Self::Unrelated),
             (Some(Self::Owners), Some(Self::Owners)) => Some(Self::of_owners(origin)),
             (named @ Some(Self::Tier), Some(Self::VirtualDisk)) => named,
@@ -299,8 +300,8 @@ impl Kind {
         let unrelated = UNRELATED.split_whitespace().map(|it| (it, Self::Unrelated));
         let mut nouns = NOUNS.into_iter().chain(unrelated);
         nouns
-            .find(|it| it.0.eq_ignore_ascii_case(noun))
-            .map(|it| it.1)
+            .find(|(known, _)| known.eq_ignore_ascii_case(noun))
+            .map(|(_, kind)| kind)
     }
 
     fn of_owners(origin: &str) -> Self {
@@ -336,7 +337,10 @@ impl Kind {
 
     /// Returns the name of the cmdlet that prints this kind of listing.
     pub(crate) fn command(self) -> String {
-        let noun = NOUNS.iter().find(|it| it.1 == self).map_or("", |it| it.0);
+        let noun = NOUNS
+            .iter()
+            .find(|(_, kind)| *kind == self)
+            .map_or("", |(noun, _)| *noun);
         format!("Get-{noun}")
     }
 
@@ -345,7 +349,7 @@ impl Kind {
         record
             .fields
             .iter_mut()
-            .for_each(|it| crate::spelling::correct(&mut it.0));
+            .for_each(|(name, _)| crate::spelling::correct(name));
         if let Some((state, Some(remark))) = record.get("State").map(split_remark) {
             let [state, remark] = [state, remark].map(|it| Value::Text(it.to_owned()));
             record.set("State", state);

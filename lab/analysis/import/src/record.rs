@@ -108,7 +108,7 @@ impl Listing {
         };
         self.records
             .iter()
-            .find(|it| !it.fields.iter().all(|it| is_name(&it.0)))
+            .find(|it| !it.fields.iter().all(|(own, _)| is_name(own)))
     }
 }
 
@@ -140,7 +140,7 @@ impl Record {
         let found = self
             .fields
             .iter()
-            .find(|it| it.0.eq_ignore_ascii_case(name));
+            .find(|(own, _)| own.eq_ignore_ascii_case(name));
         found.map(|(_, value)| value)
     }
 
@@ -195,7 +195,8 @@ impl Record {
     }
 
     pub(crate) fn set(&mut self, name: &str, value: Value) {
-        self.fields.retain(|it| !it.0.eq_ignore_ascii_case(name));
+        self.fields
+            .retain(|(own, _)| !own.eq_ignore_ascii_case(name));
         self.fields.push((name.to_owned(), value));
     }
 }

@@ -99,7 +99,10 @@ impl Shapes {
                 all.push(BackgroundError {
                     text: rows[0].text().to_owned(),
                     event: rows[0].event,
-                    count: self.0.get(&shape).map_or(rows.len() as u64, |it| it.0),
+                    count: self
+                        .0
+                        .get(&shape)
+                        .map_or(rows.len() as u64, |(count, _)| *count),
                     first: rows[0].at,
                 });
             }

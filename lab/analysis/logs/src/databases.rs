@@ -43,7 +43,8 @@ fn file_name(row: &Fact) -> Option<String> {
     let text = row.text().to_lowercase();
     let mut endings = [".mdf", ".ndf", ".ldf"].iter();
     let (path, _) = endings.find_map(|it| text.split_once(it))?;
-    Some(path.rsplit_once(['\\', '/'])?.1.to_owned())
+    let (_, file) = path.rsplit_once(['\\', '/'])?;
+    Some(file.to_owned())
 }
 
 /// Returns the rows of the same log in the `seconds` before a row, the newest first.

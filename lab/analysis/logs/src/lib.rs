@@ -34,7 +34,7 @@ mod wording;
 
 pub use align::Options;
 pub use background::{BackgroundError, Recurrence};
-pub use catalogue::{Code, CodeKind, Event, Level, Provider, advice_for};
+pub use catalogue::{Code, CodeKind, Event, Level, Provider, checks_for};
 pub use fact::{Fact, File, Logs, Name, Time};
 pub use forced::ForcedStart;
 pub use kind::Kind;

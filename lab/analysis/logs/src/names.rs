@@ -42,27 +42,35 @@ enum Rank {
     Name,
 }
 
+/// A reference to a node. The better of two is the greater.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Reference<'t> {
+    rank: Rank,
+    text: &'t str,
+}
+
 /// Returns the form of a reference to a node, and the reference without the port of an endpoint,
 /// the domain of a name, or the number in `name(2)`.
-fn classify(text: &str) -> (Rank, &str) {
+fn classify(text: &str) -> Reference<'_> {
     let text = text.split(":~").next().unwrap_or(text);
     let text = text.strip_suffix(":3343").unwrap_or(text);
     let address = text.split('%').next().unwrap_or(text);
     // People who share logs may mask parts of an address, as in XX.X.1.13.
     let is_masked = text.matches('.').count() == 3 && text.split('.').all(|it| it.len() < 4);
-    if is_masked || address.parse::<IpAddr>().is_ok() {
+    let (rank, text) = if is_masked || address.parse::<IpAddr>().is_ok() {
         (Rank::Address, address)
     } else if text.bytes().all(|byte| byte.is_ascii_digit()) {
         (Rank::Number, text)
     } else {
         let name = text.split(['.', '(']).next().unwrap_or(text);
         (Rank::Name, name.trim_end())
-    }
+    };
+    Reference { rank, text }
 }
 
 /// Returns the short name in a reference to a node; `None` for a number or an address.
 pub(crate) fn node_name(text: &str) -> Option<&str> {
-    let (rank, name) = classify(references(text).first()?);
+    let Reference { rank, text: name } = classify(references(text).first()?);
     (rank == Rank::Name).then_some(name)
 }
 
@@ -70,7 +78,7 @@ pub(crate) fn node_name(text: &str) -> Option<&str> {
 /// other value is one node, even with spaces, as in a renamed file or an anonymised log.
 fn references(value: &str) -> Vec<&str> {
     let words = Vec::from_iter(value.split_whitespace());
-    match words.iter().all(|word| classify(word).0 == Rank::Number) {
+    match words.iter().all(|word| classify(word).rank == Rank::Number) {
         true => words,
         false => vec![value],
     }
@@ -93,9 +101,9 @@ impl Names {
     pub(crate) fn learn_node(&mut self, one: &str, other: &str) {
         let (one, other) = (classify(one), classify(other));
         let (alias, better) = (one.min(other), one.max(other));
-        if alias.0 < better.0 && !better.1.is_empty() {
-            self.node(better.1);
-            let (alias, better) = (alias.1.to_owned(), better.1.to_owned());
+        if alias.rank < better.rank && !better.text.is_empty() {
+            self.node(better.text);
+            let (alias, better) = (alias.text.to_owned(), better.text.to_owned());
             insert(&mut self.aliases, Some(alias), Some(better));
         }
     }
@@ -131,10 +139,10 @@ impl Names {
 
     /// Returns the best name of the node that a row calls `text`.
     fn node(&mut self, text: &str) -> Name {
-        let (mut rank, mut text) = classify(text);
+        let Reference { mut rank, mut text } = classify(text);
         while let Some(better) = self.aliases.get(text) {
             match classify(better) {
-                better if better.0 > rank => (rank, text) = better,
+                better if better.rank > rank => Reference { rank, text } = better,
                 _ => break,
             }
         }
@@ -188,18 +196,18 @@ impl Names {
     fn learn_from_loss(&mut self, rows: &[&Fact]) {
         let lost = rows.iter().filter_map(|fact| fact.subject.as_deref());
         let lost = BTreeSet::from_iter(lost.flat_map(references).map(classify));
-        let count = |rank| lost.iter().filter(|(of, _)| *of == rank).count();
+        let count = |rank| lost.iter().filter(|it| it.rank == rank).count();
         let has_one_writer = rows.iter().all(|fact| {
             let (first, own) = (&rows[0].node, &fact.node);
             first == own
                 || first
                     .iter()
                     .zip(own)
-                    .all(|(a, b)| classify(a).0 != classify(b).0)
+                    .all(|(a, b)| classify(a).rank != classify(b).rank)
         });
         if count(Rank::Number) <= 1 && count(Rank::Name) <= 1 && has_one_writer {
             for (one, other) in lost.iter().zip(std::iter::repeat(lost.last())) {
-                self.learn_node(one.1, other.map_or(one.1, |best| best.1));
+                self.learn_node(one.text, other.map_or(one.text, |best| best.text));
             }
         }
     }

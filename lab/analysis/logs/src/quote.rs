@@ -102,7 +102,7 @@ impl Quote {
             "for failure: ",
             "理由: ",
         ];
-        let rest = labels.iter().find_map(|it| self.text.split_once(it))?.1;
+        let (_, rest) = labels.iter().find_map(|it| self.text.split_once(it))?;
         let reason = rest
             .split(". ")
             .next()?
@@ -117,7 +117,7 @@ impl Quote {
         let text = DllRow::parse(&self.text).map_or(&*self.text, |it| it.message);
         let mut parts = text.split(" (Virtual machine ID");
         let mut message = parts.next().unwrap_or_default().to_owned();
-        message.extend(parts.map(|it| it.split_once(')').map_or(it, |it| it.1)));
+        message.extend(parts.map(|it| it.split_once(')').map_or(it, |(_, rest)| rest)));
         if message.len() > MESSAGE_MAX {
             message.replace_range(message.floor_char_boundary(MESSAGE_MAX).., "…");
         }

@@ -61,7 +61,7 @@ pub(crate) fn parts(text: &str) -> impl Iterator<Item = Part<'_>> {
     let mut from = usize::from(is_enclosed);
     let next = move || {
         let (start, mark, ends) = text[from..].char_indices().find_map(|(at, mark)| {
-            let ends = MARKS.iter().find(|it| it.0 == mark)?.1;
+            let &(_, ends) = MARKS.iter().find(|(opening, _)| *opening == mark)?;
             let is_apostrophe = mark == '\'' && is_in_word(text[..from + at].chars().next_back());
             (!is_apostrophe).then_some((from + at, mark, ends))
         })?;

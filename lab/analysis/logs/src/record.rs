@@ -146,7 +146,7 @@ impl Record {
         if self.text.is_empty() {
             let names = self.entry().map_or(&[][..], |it| &it.values);
             let pairs = names.iter().zip(&self.values);
-            self.extend(&match pairs.clone().find(|it| *it.0 == "message") {
+            self.extend(&match pairs.clone().find(|(name, _)| **name == "message") {
                 Some((_, message)) => message.replace(['\r', '\n'], " "),
                 None if names.is_empty() => self.values.join("; "),
                 None => {

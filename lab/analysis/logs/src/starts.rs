@@ -26,8 +26,8 @@ pub(crate) fn mark(facts: &mut [Fact]) {
         if fact.kind == Kind::ResourceOnline || state == Some("Online") {
             let own = errors
                 .drain(..)
-                .filter(|it| fact.at <= it.0.plus(START_TAKES));
-            harmless.extend(own.map(|it| it.1));
+                .filter(|(at, _)| fact.at <= at.plus(START_TAKES));
+            harmless.extend(own.map(|(_, shape)| shape));
         } else if fact.kind.is_trouble() && !fact.kind.is_only_error()
             || state.is_some_and(|it| it.contains("Fail"))
         {

@@ -387,7 +387,7 @@ fn quote_bytes(fact: &Fact) -> usize {
 
 /// Returns the number in a row such as `[QUORUM] Node 2: …`, which is that of its writer.
 fn writer_number(text: &str) -> Option<&str> {
-    let rest = text.strip_prefix('[')?.split_once(' ')?.1;
+    let (_, rest) = text.strip_prefix('[')?.split_once(' ')?;
     let rest = rest.strip_prefix("Node ").or(rest.strip_prefix("node "))?;
     let digits = rest.bytes().take_while(u8::is_ascii_digit).count();
     ((1..3).contains(&digits) && rest[digits..].starts_with(':')).then(|| &rest[..digits])

@@ -119,9 +119,9 @@ impl<'t> DllRow<'t> {
         let text = Some(tagged.unwrap_or(row)).filter(|it| !it.starts_with('['))?;
         let (head, rest) = text.split_at(text.find(['<', ':', '['])?);
         let (resource_type, name, message) = match rest.strip_prefix('<') {
-            Some(rest) if head.len() <= 48 && head.ends_with(' ') => {
-                rest.split_once(">:").map(|it| (head, it.0, it.1))?
-            }
+            Some(rest) if head.len() <= 48 && head.ends_with(' ') => rest
+                .split_once(">:")
+                .map(|(name, message)| (head, name, message))?,
             _ => {
                 let message = tagged.and(rest.strip_prefix(':'))?;
                 let types = ResourceKind::ALL.iter().map(|it| it.label());

@@ -86,7 +86,7 @@ pub(crate) fn outages(candidates: &[Candidate<'_>]) -> Vec<Vec<LoggedOutage>> {
         {
             let starts = by_end[&(outage.role.as_str(), period.to)]
                 .iter()
-                .map(|it| it.1);
+                .map(|(_, from)| *from);
             let earliest = period.from.plus(-RESTARTS_TAKE);
             period.from = starts
                 .filter(|it| *it >= earliest)

@@ -20,7 +20,7 @@ impl Incident {
         let periods = outages.clone().flat_map(|it| &it.periods);
         let times = rows
             .clone()
-            .map(|it| it.0)
+            .map(|(time, _)| time)
             .chain(periods.flat_map(|it| [Some(it.from), it.to]).flatten());
         let (first, last) = (times.clone().min()?, times.max()?);
         // The last few percent are for outages without an end.

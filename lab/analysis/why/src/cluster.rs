@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use admin_api::Snapshot;
 use audit::{SimulatedCluster, Subject};
-use import::{Input, Parsed, Problem};
+use import::{Input, ParsedFile, Problem};
 use logs::{Kind, Logs, Name};
 
 use crate::objects::member_numbers;
@@ -20,7 +20,9 @@ pub fn listed_cluster(logs: &mut Logs) -> Option<SimulatedCluster> {
         let before = tally;
         let name = logs.files[index].name.clone();
         let input = Input { name, bytes };
-        match import::is_listing(&input).then(|| Parsed::of(&input, &logs.code_page, &mut tally)) {
+        match import::is_listing(&input)
+            .then(|| ParsedFile::of(&input, &logs.code_page, &mut tally))
+        {
             None => labs.push((index, input)),
             Some(parsed) if parsed.is_unrelated() => {
                 tally = before;
@@ -30,7 +32,7 @@ pub fn listed_cluster(logs: &mut Logs) -> Option<SimulatedCluster> {
         }
     }
     let (of_labs, labs): (Vec<usize>, Vec<Input>) = labs.into_iter().unzip();
-    let (of_listings, listings): (Vec<usize>, Vec<Parsed>) = listings.into_iter().unzip();
+    let (of_listings, listings): (Vec<usize>, Vec<ParsedFile>) = listings.into_iter().unzip();
     logs.notes.extend(names(logs, &unrelated).map(|names| {
         format!("Neither rows of a log nor a cluster's listing were found in {names}.")
     }));

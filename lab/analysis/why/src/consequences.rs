@@ -25,17 +25,17 @@ fn failure<'a>(finding: &BurstFinding<'a>) -> Option<(&'a str, Code)> {
 pub(crate) fn sentences(root: &BurstFinding<'_>, consequences: &[BurstFinding<'_>]) -> Vec<String> {
     let mut by_error: Vec<(Code, Vec<&str>)> = Vec::new();
     for (name, code) in [root].into_iter().chain(consequences).filter_map(failure) {
-        match by_error.iter_mut().find(|it| it.0 == code) {
+        match by_error.iter_mut().find(|(own, _)| *own == code) {
             Some((_, names)) => names.extend((!names.contains(&name)).then_some(name)),
             None => by_error.push((code, vec![name])),
         }
     }
-    by_error.retain(|it| it.1.len() > 1);
+    by_error.retain(|(_, names)| names.len() > 1);
     let is_shared = |it: &BurstFinding<'_>| {
-        failure(it).is_some_and(|(_, code)| by_error.iter().any(|it| it.0 == code))
+        failure(it).is_some_and(|(_, code)| by_error.iter().any(|(own, _)| *own == code))
     };
     let shared = by_error.iter().map(|(code, names)| {
-        let is_own = failure(root).is_some_and(|it| it.1 == *code);
+        let is_own = failure(root).is_some_and(|(_, own)| own == *code);
         let link = if is_own {
             "for one reason"
         } else {

@@ -166,7 +166,10 @@ pub(crate) fn of<'a>(
             it.start,
         )
     });
-    (all.into_iter().map(|it| it.1).collect(), omitted)
+    (
+        all.into_iter().map(|(_, incident)| incident).collect(),
+        omitted,
+    )
 }
 
 impl<'a> Chain<'a> {
@@ -258,7 +261,8 @@ impl<'a> Chain<'a> {
             has_reason: root.reason.is_some(),
             setting: Setting {
                 faults: root.faults.clone(),
-                window: (first.plus(-5), end),
+                from: first.plus(-5),
+                until: end,
                 is_transient: root.is_transient,
                 lacks_witness: root.lacks_witness,
             },

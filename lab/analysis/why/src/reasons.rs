@@ -140,7 +140,7 @@ fn device(fact: &Fact) -> Option<&str> {
         Provider::Disk => &["device: ", "Harddisk", "Disk "],
         _ => &["device: ", "Device Number: "],
     };
-    let rest = labels.iter().find_map(|it| fact.text().split_once(it))?.1;
+    let (_, rest) = labels.iter().find_map(|it| fact.text().split_once(it))?;
     // 4294967295 stands for a disk that is gone.
     rest.split(|it: char| !it.is_ascii_digit())
         .next()
@@ -194,7 +194,7 @@ fn next_step(logs: &Logs, error: &Fact) -> String {
         Category::SqlServer => "sql",
         Category::Other => "application",
     };
-    let check = logs::advice_for(family).map(|it| format!(" For more, check {}.", it.1));
+    let check = logs::checks_for(family).map(|it| format!(" For more, check {it}."));
     format!(
         "Correct what that error names.{}",
         check.unwrap_or_default()
@@ -262,7 +262,7 @@ impl<'a> BurstFinding<'a> {
                 .retain(|it| it != crate::resources::storage::PATHS);
             self.put_advice_first(driver);
         }
-        let acquitted = acquitted.into_iter().map(|it| it.0);
+        let acquitted = acquitted.into_iter().map(|(fact, _)| fact);
         self.evidence
             .extend(errors.into_iter().chain(below).chain(acquitted));
         self

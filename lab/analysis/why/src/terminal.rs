@@ -23,7 +23,7 @@ fn short_summary(incident: &Incident) -> String {
     let quoted = incident
         .summary
         .split_once('"')
-        .and_then(|it| it.1.rsplit_once('"'));
+        .and_then(|(_, rest)| rest.rsplit_once('"'));
     let is_repeated = |text: &&str| {
         text.len() > 2 * WIDTH
             && incident
@@ -31,7 +31,7 @@ fn short_summary(incident: &Incident) -> String {
                 .as_ref()
                 .is_some_and(|it| it.original.contains(text))
     };
-    match quoted.map(|it| it.0).filter(is_repeated) {
+    match quoted.map(|(text, _)| text).filter(is_repeated) {
         Some(text) => incident
             .summary
             .replace(&format!("\"{text}\""), "the row below"),
@@ -182,7 +182,10 @@ impl Display for Report {
             writeln!(out.0)?;
         }
         let has_evidence = |it: &Incident| it.timeline.len() > 1 || !it.setting.faults.is_empty();
-        for (number, incident) in (1..).zip(&self.incidents).filter(|it| has_evidence(it.1)) {
+        for (number, incident) in (1..)
+            .zip(&self.incidents)
+            .filter(|(_, incident)| has_evidence(incident))
+        {
             writeln!(out.0, "Timeline of incident {number}")?;
             out.evidence(incident)?;
             writeln!(out.0)?;

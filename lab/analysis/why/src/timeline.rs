@@ -98,7 +98,10 @@ pub(crate) fn of(logs: &Logs, own: &[&Fact], around: &[Fact]) -> (Vec<Row>, usiz
         + unexamined.filter(|fact| is_of_interest(fact)).count();
     ranked.sort_by_key(|(_, index, _)| *index);
     (
-        ranked.into_iter().map(|it| Row::of(logs, it.2)).collect(),
+        ranked
+            .into_iter()
+            .map(|(_, _, fact)| Row::of(logs, fact))
+            .collect(),
         omitted,
     )
 }

@@ -45,7 +45,7 @@ pub fn render_fitted(checked: &Checked, colour: bool, width: Option<usize>) -> S
     let handler = handler.with_context_lines(0).with_links(false);
     let mut text = String::new();
     for diagnostic in &checked.diagnostics {
-        let finding = Finding::new(diagnostic, checked, room);
+        let finding = Rendered::new(diagnostic, checked, room);
         // Writing to a string cannot fail, and an excerpt is always readable.
         let _ = handler.render_report(&mut text, &finding);
     }
@@ -57,14 +57,14 @@ pub fn render_fitted(checked: &Checked, colour: bool, width: Option<usize>) -> S
 
 /// A finding in the form that the renderer takes.
 #[derive(Debug)]
-struct Finding<'a> {
+struct Rendered<'a> {
     diagnostic: &'a Diagnostic,
     /// The hint, and a line for each edit.
     help: String,
     excerpt: Excerpt<'a>,
 }
 
-impl<'a> Finding<'a> {
+impl<'a> Rendered<'a> {
     /// The excerpt has about `room` bytes at most.
     fn new(diagnostic: &'a Diagnostic, checked: &'a Checked, room: usize) -> Self {
         let Checked {
@@ -106,15 +106,15 @@ impl<'a> Finding<'a> {
     }
 }
 
-impl fmt::Display for Finding<'_> {
+impl fmt::Display for Rendered<'_> {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(&self.diagnostic.message)
     }
 }
 
-impl std::error::Error for Finding<'_> {}
+impl std::error::Error for Rendered<'_> {}
 
-impl miette::Diagnostic for Finding<'_> {
+impl miette::Diagnostic for Rendered<'_> {
     fn code<'a>(&'a self) -> Option<Box<dyn fmt::Display + 'a>> {
         Some(Box::new(self.diagnostic.rule))
     }

@@ -123,9 +123,10 @@ impl Names {
             if place >= self.resources.len() {
                 self.resources.resize(place + 1, Default::default());
             }
-            if let Some(known) = self.resources.get_mut(place) {
-                has_changed |= known.0 != group || known.1 != resource.name;
-                *known = (group, resource.name.clone());
+            if let Some((known_group, known_name)) = self.resources.get_mut(place) {
+                has_changed |= *known_group != group || *known_name != resource.name;
+                *known_group = group;
+                known_name.clone_from(&resource.name);
             }
         }
         if has_changed {

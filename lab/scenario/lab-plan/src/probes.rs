@@ -28,7 +28,10 @@ impl Probes {
     /// Returns how long the clients of an address wait for its load balancer at most.
     #[must_use]
     pub fn longest_wait(&self, address: ResourceId) -> Duration {
-        let interval = self.addresses.get(&address).and_then(|it| it.1);
+        let interval = self
+            .addresses
+            .get(&address)
+            .and_then(|(_, interval)| *interval);
         interval.unwrap_or_default() * Self::INTERVALS
     }
 

@@ -105,7 +105,9 @@ impl Products {
         let mut products = Self {
             volumes: volumes.collect(),
             pools,
-            replicated_resources: disks.filter(|it| replicated.contains_key(&it.0)).collect(),
+            replicated_resources: disks
+                .filter(|(disk, _)| replicated.contains_key(disk))
+                .collect(),
             replicated,
             ..Self::default()
         };

@@ -58,7 +58,7 @@ impl Programs {
                 .any(|it| is_relative_path(&line[it]))
         };
         let has_relative = has_relative
-            || lab.client_lines().any(|it| has_script(it.1))
+            || lab.client_lines().any(|(_, line)| has_script(line))
             || lab.drill_lines().any(has_script);
         let has_image = lab.nodes.iter().any(|it| it.software.image.is_some());
         let has_dll = lab.dlls().next().is_some();
@@ -107,7 +107,7 @@ fn with_optional_command(lab: &Lab) -> BTreeSet<String> {
     let is_member = |name: &String| lab.cluster.members.contains(name);
     let members = lab.nodes.iter().filter(|it| is_member(&it.name));
     let images = BTreeSet::from_iter(members.map(|it| &it.software.image));
-    let clients = BTreeSet::from_iter(lab.client_lines().map(|it| it.0));
+    let clients = BTreeSet::from_iter(lab.client_lines().map(|(machine, _)| machine));
     let is_optional = |it: &&Node| {
         let boot = &it.software.boot;
         let lends_programs = it.kind == NodeKind::Controller
@@ -124,7 +124,7 @@ fn data_machines(lab: &Lab) -> BTreeSet<String> {
         .workloads
         .iter()
         .any(|it| it.commands.is_some() && !it.verify.is_empty());
-    let clients = BTreeSet::from_iter(lab.client_lines().map(|it| it.0));
+    let clients = BTreeSet::from_iter(lab.client_lines().map(|(machine, _)| machine));
     lab.nodes
         .iter()
         .filter(|it| is_verified && !clients.contains(it.name.as_str()))

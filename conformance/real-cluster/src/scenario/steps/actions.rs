@@ -11,7 +11,7 @@ use crate::roles::{Role, RoleCommand, RoleKind};
 impl Translator<'_> {
     pub(super) fn action(&mut self, action: &Action) -> Result<Job, String> {
         let operations = match action {
-            Action::Heal => return Ok(Job::repair(self.standing.drain(..).map(|it| it.1))),
+            Action::Heal => return Ok(Job::repair(self.standing.drain(..).map(|it| it.job))),
             Action::Operation(operation)
             | Action::Request {
                 operation,

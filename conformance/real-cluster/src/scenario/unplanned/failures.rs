@@ -135,14 +135,14 @@ impl RealTarget<'_> {
         } else {
             format!(": {reason}")
         };
-        let commanded = planned.commanded.filter(|it| it.1 >= since);
+        let commanded = planned.commanded.filter(|it| it.until >= since);
         let excuse = if node.is_some_and(is_out)
             || (service.is_none() && planned.faults_until >= since)
         {
             "which counts as the effect of a fault"
         } else if found.is_some_and(|it| it.state != State::Online) {
             "and was not online before the test either"
-        } else if commanded.is_some_and(|it| node.is_some_and(|node| it.0.contains(node))) {
+        } else if commanded.is_some_and(|it| node.is_some_and(|node| it.nodes.contains(node))) {
             "which counts as the effect of `exec` on that node"
         } else if commanded.is_some() {
             let why = format!(
@@ -153,10 +153,9 @@ impl RealTarget<'_> {
         } else {
             self.planned.foreign.retain(|it| Some(*it) != role);
             self.progress.failed_on.extend(service.zip(node));
-            group
-                .zip(node)
-                .into_iter()
-                .for_each(|it| self.enter_failure(it.0, it.1));
+            if let Some((group, node)) = group.zip(node) {
+                self.enter_failure(group, node);
+            }
             let why = format!("{what}, which no step has asked for{reason}");
             return self.raise(Mismatch::False(why), false);
         };
@@ -167,10 +166,11 @@ impl RealTarget<'_> {
     /// another subnet, where a different one is used.
     fn is_spare_address(&self, role: GroupId, name: &str) -> bool {
         let resources = self.binding.plan.model.of_group(role);
-        let addresses =
-            Vec::from_iter(resources.filter(|it| it.1.kind() == ResourceKind::IpAddress));
+        let addresses = Vec::from_iter(
+            resources.filter(|(_, resource)| resource.kind() == ResourceKind::IpAddress),
+        );
         let is_it = |id| self.binding.resources.get(id).is_some_and(|it| it == name);
-        addresses.len() > 1 && addresses.iter().any(|it| is_it(&it.0))
+        addresses.len() > 1 && addresses.iter().any(|(id, _)| is_it(id))
     }
 }
 

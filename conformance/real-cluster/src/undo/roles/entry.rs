@@ -245,11 +245,11 @@ impl Entry {
     /// Returns a node with its name in the subject file, which only a failover of SQL Server needs.
     pub(super) fn member(&self, node: &str, supervisor: &dyn Supervisor) -> Member {
         let mut reports = supervisor.polls().into_iter().flat_map(|it| it.members());
-        let own = reports.find(|it| it.1.host.eq_ignore_ascii_case(node));
+        let own = reports.find(|(_, look)| look.host.eq_ignore_ascii_case(node));
         match self.is_owner(node) {
             true => self.owner.clone(),
             false => Member {
-                alias: own.map_or(node, |it| it.0).to_owned(),
+                alias: own.map_or(node, |(alias, _)| alias).to_owned(),
                 name: node.to_owned(),
             },
         }

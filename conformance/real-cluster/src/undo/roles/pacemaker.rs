@@ -33,7 +33,7 @@ fn scores_follow_primary(found: Option<&Look>, look: &Look, role: &str, node: &s
     let best = |look: &Look, node: &str| {
         let own = look.scores.iter();
         let own = own.filter(|((resource, at), _)| at == node && look.role_of(resource) == role);
-        own.map(|it| *it.1).max()
+        own.map(|(_, score)| *score).max()
     };
     let present = look.group(role).and_then(|it| best(look, &it.by));
     present.is_some() && found.is_none_or(|it| present <= best(it, node))

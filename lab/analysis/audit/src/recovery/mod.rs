@@ -269,7 +269,7 @@ impl RepairAttempt<'_, '_> {
                 && !waits()
         });
         roles
-            .map(|it| copy.subject.name(&it.1.name).to_owned())
+            .map(|(_, role)| copy.subject.name(&role.name).to_owned())
             .collect()
     }
 

@@ -7,13 +7,17 @@ use crate::baseline::Baseline;
 
 const GIB: u64 = 1 << 30;
 
-/// The bytes that a node has free, and those that each of its roles takes.
-type Host = (u64, Vec<u64>);
+/// The memory of a node, in bytes.
+struct Host {
+    free: u64,
+    /// What each of its roles takes.
+    sizes: Vec<u64>,
+}
 
 impl Search<'_> {
     pub(super) fn add_memory(&self) -> Option<Remedy> {
         let hosts = self.hosts(self.baseline);
-        hosts.values().find(|(free, _)| *free < u64::MAX)?;
+        hosts.values().find(|it| it.free < u64::MAX)?;
         let nodes = hosts.keys().map(|node| std::slice::from_ref(*node));
         let sites = self.baseline.zones.members.values().map(Vec::as_slice);
         let lacking = |lost: &[String]| shortfall_gib(&hosts, lost);
@@ -60,10 +64,8 @@ impl Search<'_> {
             });
             let sizes = Vec::from_iter(sizes);
             let all = lab.node(node).and_then(|it| it.memory_bytes);
-            (
-                all.map_or(u64::MAX, |all| all.saturating_sub(sizes.iter().sum())),
-                sizes,
-            )
+            let free = all.map_or(u64::MAX, |all| all.saturating_sub(sizes.iter().sum()));
+            Host { free, sizes }
         };
         let members = self.snapshot.nodes.iter().filter(|it| it.state.is_member());
         members.map(|node| (&node.name, host(&node.name))).collect()
@@ -74,8 +76,8 @@ impl Search<'_> {
 /// role, the largest first, goes to the host with the most free memory.
 fn shortfall_gib(hosts: &BTreeMap<&String, Host>, lost: &[String]) -> u64 {
     let (gone, left): (Vec<_>, Vec<_>) = hosts.iter().partition(|(node, _)| lost.contains(node));
-    let mut sizes = Vec::from_iter(gone.iter().flat_map(|(_, host)| &host.1).copied());
-    let mut free = Vec::from_iter(left.iter().map(|(_, host)| i128::from(host.0)));
+    let mut sizes = Vec::from_iter(gone.iter().flat_map(|(_, host)| &host.sizes).copied());
+    let mut free = Vec::from_iter(left.iter().map(|(_, host)| i128::from(host.free)));
     sizes.sort_unstable();
     for size in sizes.into_iter().rev() {
         free.iter_mut()

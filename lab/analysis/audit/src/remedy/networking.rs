@@ -138,8 +138,8 @@ impl<'a> Search<'a> {
         let cause = "the other nodes lack the virtual switch of a virtual machine";
         let remedy = for_roles(cause, roles.filter_map(change))?;
         let sentence = |(is_inner, advice): (bool, &str)| {
-            let places = missing.iter().filter(|it| it.0 == is_inner);
-            let places = Vec::from_iter(places.map(|it| it.1.clone()));
+            let places = missing.iter().filter(|(inner, _)| *inner == is_inner);
+            let places = Vec::from_iter(places.map(|(_, place)| place.clone()));
             (!places.is_empty()).then(|| format!("{advice}: {}.", some_of(&places)))
         };
         let advice = [

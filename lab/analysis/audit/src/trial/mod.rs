@@ -84,8 +84,8 @@ impl Outcome {
     pub(crate) fn down(&self) -> impl Iterator<Item = GroupId> + '_ {
         self.roles
             .iter()
-            .filter(|it| it.1.stays_down)
-            .map(|it| *it.0)
+            .filter(|(_, downtime)| downtime.stays_down)
+            .map(|(id, _)| *id)
     }
 
     /// Returns whether this outcome prevents a pass, provided that the verdict covers its kind of
@@ -403,8 +403,8 @@ impl<'a> FailureRun<'a> {
         let flapping = self
             .back
             .iter()
-            .filter(|it| now.since(*it.1) < STABLE && !self.down.contains_key(it.0))
-            .map(|it| (it.0, &now));
+            .filter(|(id, back)| now.since(**back) < STABLE && !self.down.contains_key(id))
+            .map(|(id, _)| (id, &now));
         for (id, since) in self.down.iter().chain(flapping) {
             let downtime = self.outcome.roles.entry(*id).or_default();
             (downtime.total, downtime.stays_down) = (downtime.total + now.since(*since), true);
@@ -429,9 +429,15 @@ impl<'a> FailureRun<'a> {
         self.outcome.has_lost_pool = disks.any(|it| {
             world.outside.products().spaces().disk(*it) == admin_api::VirtualDiskState::Detached
         });
-        let ended = self.outcome.roles.iter().filter(|it| !it.1.stays_down);
-        let long = ended.filter(|it| it.1.total >= LONG_OUTAGE);
-        let back = long.max_by_key(|it| it.1.total).map(|it| self.back[it.0]);
+        let ended = self
+            .outcome
+            .roles
+            .iter()
+            .filter(|(_, downtime)| !downtime.stays_down);
+        let long = ended.filter(|(_, downtime)| downtime.total >= LONG_OUTAGE);
+        let back = long
+            .max_by_key(|(_, downtime)| downtime.total)
+            .map(|(id, _)| self.back[id]);
         self.outcome.waited =
             back.and_then(|it| longest_wait(world.log.entries(), &world.plan, self.began..it));
         self.outcome.overlap = longest(Overlap::all(world));

@@ -29,6 +29,13 @@ pub(crate) struct Timeline {
     pub(crate) omitted: usize,
 }
 
+/// A change, with the roles or nodes that it has happened to in one second.
+struct Row {
+    second: u64,
+    what: String,
+    names: Vec<String>,
+}
+
 impl Timeline {
     pub(super) fn add(&mut self, at: Duration, event: Event) {
         match self.events.len() < EVENTS_MAX {
@@ -44,30 +51,36 @@ impl Timeline {
         role: impl Fn(&GroupId) -> String,
         node: impl Fn(NodeId) -> String,
     ) -> Vec<(u64, String)> {
-        let mut rows = Vec::<(u64, String, Vec<String>)>::new();
+        let mut rows = Vec::<Row>::new();
         for (at, event) in &self.events {
-            let (second, (what, names)) = (
-                at.as_secs(),
-                match event {
-                    Event::Members(nodes) if nodes.is_empty() => {
-                        ("No node has quorum".to_owned(), vec![])
-                    }
-                    Event::Members(nodes) => (
-                        "Members with quorum".to_owned(),
-                        nodes.iter().map(&node).collect(),
-                    ),
-                    Event::Down(id) => ("Down".to_owned(), vec![role(id)]),
-                    Event::Up(id, None) => ("Back".to_owned(), vec![role(id)]),
-                    Event::Up(id, Some(on)) => (format!("Back on {}", node(*on)), vec![role(id)]),
-                },
-            );
-            let mut recent = rows.iter_mut().rev().take_while(|row| row.0 == second);
-            match recent.find(|row| row.1 == what && !matches!(event, Event::Members(_))) {
-                Some(row) => row.2.extend(names),
-                None => rows.push((second, what, names)),
+            let second = at.as_secs();
+            let (what, names) = match event {
+                Event::Members(nodes) if nodes.is_empty() => {
+                    ("No node has quorum".to_owned(), vec![])
+                }
+                Event::Members(nodes) => (
+                    "Members with quorum".to_owned(),
+                    nodes.iter().map(&node).collect(),
+                ),
+                Event::Down(id) => ("Down".to_owned(), vec![role(id)]),
+                Event::Up(id, None) => ("Back".to_owned(), vec![role(id)]),
+                Event::Up(id, Some(on)) => (format!("Back on {}", node(*on)), vec![role(id)]),
+            };
+            let mut recent = rows.iter_mut().rev().take_while(|row| row.second == second);
+            match recent.find(|row| row.what == what && !matches!(event, Event::Members(_))) {
+                Some(row) => row.names.extend(names),
+                None => rows.push(Row {
+                    second,
+                    what,
+                    names,
+                }),
             }
         }
-        let sentence = |(second, what, names): (u64, String, Vec<String>)| match names.is_empty() {
+        let sentence = |Row {
+                            second,
+                            what,
+                            names,
+                        }| match names.is_empty() {
             true => (second, what),
             false => (second, format!("{what}: {}", some_of(&names))),
         };

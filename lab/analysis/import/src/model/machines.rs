@@ -56,8 +56,8 @@ impl Model {
         let owners: BTreeMap<String, String> = owners.collect();
         let volumes = (0..)
             .zip(&self.snapshot.resources)
-            .filter(|it| it.1.shared_volume);
-        let volumes: Vec<usize> = volumes.map(|it| it.0).collect();
+            .filter(|(_, resource)| resource.shared_volume);
+        let volumes: Vec<usize> = volumes.map(|(at, _)| at).collect();
         let mut files = self
             .snapshot
             .resources
@@ -106,8 +106,8 @@ impl Model {
         let places: Vec<(Storage, String)> = paths
             .map(|it| (self.storage_of(&it, has_disk, volumes), it))
             .collect();
-        let has = |wanted: Storage| places.iter().find(|it| it.0 == wanted);
-        let listed = places.iter().filter_map(|it| match it.0 {
+        let has = |wanted: Storage| places.iter().find(|(storage, _)| *storage == wanted);
+        let listed = places.iter().filter_map(|(storage, _)| match *storage {
             Storage::Volume(volume) => volume,
             _ => None,
         });
@@ -131,7 +131,7 @@ impl Model {
         {
             self.cannot_play(Fact::Volumes, true, "");
         }
-        let local = has(Storage::Local).map(|it| it.1.clone());
+        let local = has(Storage::Local).map(|(_, path)| path.clone());
         let may_be_local = (is_lost || places.is_empty())
             && self.unknowns.add(Fact::MachineFiles, is_lost, &group);
         let machine = &mut self.snapshot.resources[at];
@@ -224,7 +224,7 @@ impl Model {
         let is_on_node = |server| {
             self.snapshot
                 .own_server(server)
-                .is_some_and(|it| Some(it.0) == it.1)
+                .is_some_and(|(name, host)| Some(name) == host)
         };
         match server_of(path) {
             _ if volume.is_some() => Storage::Volume(volume),
@@ -258,8 +258,8 @@ impl Model {
         let free_of = |node: &NodeInfo| {
             let used = running
                 .iter()
-                .filter(|it| *it.1 == node.name)
-                .map(|it| size(&resources[it.0].private, [ASSIGNED, STARTUP]));
+                .filter(|(_, owner)| **owner == node.name)
+                .map(|(at, _)| size(&resources[*at].private, [ASSIGNED, STARTUP]));
             let used = used.fold(0, |sum: u64, it| sum.saturating_add(it.unwrap_or(0)));
             size(&node.private, [FREE; 2])
                 .or_else(|| Some(size(&node.private, [CAPACITY; 2])?.saturating_sub(used)))
@@ -270,17 +270,18 @@ impl Model {
             .collect();
         let needs = running
             .iter()
-            .map(|it| size(&resources[it.0].private, [STARTUP, ASSIGNED]).map(mebibytes));
+            .map(|(at, _)| size(&resources[*at].private, [STARTUP, ASSIGNED]).map(mebibytes));
         let needs: Vec<Option<u64>> = needs.collect();
-        let is_whole = free.iter().all(|it| it.1.is_some()) && needs.iter().all(Option::is_some);
+        let is_whole =
+            free.iter().all(|(_, size)| size.is_some()) && needs.iter().all(Option::is_some);
         let kinds = [Kind::Host, Kind::Machine];
         let is_doubtful = kinds.iter().any(|it| self.unknowns.expects(*it))
-            || free.iter().any(|it| it.1.is_some())
+            || free.iter().any(|(_, size)| size.is_some())
             || needs.iter().any(Option::is_some);
         if running.is_empty() || !(is_whole || self.unknowns.add(Fact::Memory, is_doubtful, "")) {
             return;
         }
-        let too_much = free.iter().filter_map(|it| it.1).max().unwrap_or(0) + 1;
+        let too_much = free.iter().filter_map(|(_, size)| *size).max().unwrap_or(0) + 1;
         let of_hosts = free
             .into_iter()
             .map(|(node, free)| (node, free.unwrap_or(0)));

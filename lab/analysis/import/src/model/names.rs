@@ -136,7 +136,7 @@ impl Model {
         for (real, name) in renamed
             .into_iter()
             .flat_map(|it| it.given)
-            .filter(|it| it.0 != it.1)
+            .filter(|(real, name)| real != name)
         {
             self.notes.add_for_file(
                 NoteKind::NotModelled,

@@ -41,7 +41,7 @@ impl Model {
         let sites = BTreeSet::from_iter(stretch.unreplicated.values());
         for (number, site) in (1..).zip(sites) {
             let array = format!("site-{number}");
-            for (disk, _) in stretch.unreplicated.iter().filter(|it| it.1 == site) {
+            for (disk, _) in stretch.unreplicated.iter().filter(|(_, own)| *own == site) {
                 self.place_at_site(disk, &array, site);
             }
             self.site_arrays.insert(array, site.clone());
@@ -61,7 +61,8 @@ impl Model {
 
     /// Returns whether a disk, which is given as `array/lun`, is on such an array.
     pub(super) fn is_at_site(&self, disk: &str) -> bool {
-        disk.split_once('/').is_some_and(|it| self.is_of_site(it.0))
+        disk.split_once('/')
+            .is_some_and(|(array, _)| self.is_of_site(array))
     }
 
     /// Ranks a disk by how well it survives the loss of its site, the worst first.
@@ -83,7 +84,7 @@ impl Model {
     pub(super) fn find_unreplicated(&mut self) {
         for disk in &self.snapshot.resources {
             let array = disk.disk.as_ref().and_then(|it| it.split_once('/'));
-            if let Some(site) = array.and_then(|it| self.site_of(it.0)) {
+            if let Some(site) = array.and_then(|(array, _)| self.site_of(array)) {
                 let label = self.label_of(disk);
                 let role = self.unreplicated.entry(disk.group.clone()).or_default();
                 role.disks.insert(label);
@@ -178,7 +179,8 @@ impl Model {
         let resources = &mut self.snapshot.resources;
         let at = resources.iter().position(|it| it.name == name)?;
         let disk = resources[at].disk.as_mut()?;
-        let moved = format!("{array}/{}", disk.split_once('/')?.1);
+        let (_, lun) = disk.split_once('/')?;
+        let moved = format!("{array}/{lun}");
         let pools = self.snapshot.pools.iter_mut();
         let mut pooled = pools.flat_map(|it| &mut it.virtual_disks);
         if let Some(pooled) = pooled.find(|it| it.disk == *disk) {

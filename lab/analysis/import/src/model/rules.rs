@@ -15,11 +15,23 @@ use crate::snapshot::affinity::{AffinityRule, Demand};
 struct Placement<'a> {
     model: &'a Model,
     lost: &'a [String],
-    /// The roles with their owners, by their real names.
-    roles: BTreeMap<&'a str, (&'a GroupInfo, &'a String)>,
+    /// The roles by their real names.
+    roles: BTreeMap<&'a str, Running<'a>>,
     resources: BTreeMap<&'a str, Vec<&'a ResourceInfo>>,
     /// The kind of fault domain that rules keep roles apart in.
     domain: FaultDomainKind,
+}
+
+struct Running<'a> {
+    group: &'a GroupInfo,
+    owner: &'a String,
+}
+
+/// A running role that another must keep apart from.
+struct Rival<'a> {
+    /// How far apart.
+    demand: Demand,
+    owner: &'a String,
 }
 
 impl Model {
@@ -33,13 +45,18 @@ impl Model {
         }
         let domains = self.snapshot.fault_domains.iter();
         let sites = domains.filter(|it| it.kind == FaultDomainKind::Site);
-        let owned = self
-            .running()
-            .filter_map(|it| Some((it, it.owner.as_ref()?)));
+        let owned = self.running().filter_map(|group| {
+            Some(Running {
+                group,
+                owner: group.owner.as_ref()?,
+            })
+        });
         let placement = Placement {
             model: self,
             lost,
-            roles: owned.map(|it| (self.real_name(&it.0.name), it)).collect(),
+            roles: owned
+                .map(|it| (self.real_name(&it.group.name), it))
+                .collect(),
             resources: self.resources_by_group(),
             domain: match sites.count() {
                 0 | 1 => FaultDomainKind::Rack,
@@ -56,24 +73,28 @@ impl Placement<'_> {
     /// Returns whether a role stays where it is, or finds a node that its rules allow, wherever
     /// the other roles of the lost nodes go.
     fn has_place(&self, role: &str) -> bool {
-        let Some((group, _)) = self.roles.get(role).filter(|it| self.lost.contains(it.1)) else {
+        let Some(Running { group, .. }) = self
+            .roles
+            .get(role)
+            .filter(|it| self.lost.contains(it.owner))
+        else {
             return true;
         };
         let rivals = self.rivals(role);
         let own = self.resources.get(group.name.as_str());
         let own = own.map_or(&[][..], Vec::as_slice);
         let is_allowed = |node: &&String| {
-            let mut staying = rivals.iter().filter(|it| !self.lost.contains(it.1));
+            let mut staying = rivals.iter().filter(|it| !self.lost.contains(it.owner));
             !self.lost.contains(node)
                 && own.iter().all(|it| it.allows(node))
                 && self.model.has_addresses(own, node)
-                && staying.all(|(demand, at)| self.place(*demand, at) != self.place(*demand, node))
+                && staying.all(|it| self.place(it.demand, it.owner) != self.place(it.demand, node))
         };
         let up = self.model.members().filter(|it| it.state == NodeState::Up);
         let nodes = Vec::from_iter(up.map(|it| &it.name).filter(is_allowed));
-        let moving = Vec::from_iter(rivals.iter().filter(|it| self.lost.contains(it.1)));
-        let outnumbers = |(demand, _): &&(Demand, &String)| {
-            let places = nodes.iter().map(|it| self.place(*demand, it));
+        let moving = Vec::from_iter(rivals.iter().filter(|it| self.lost.contains(it.owner)));
+        let outnumbers = |rival: &&Rival<'_>| {
+            let places = nodes.iter().map(|it| self.place(rival.demand, it));
             BTreeSet::from_iter(places).len() > moving.len()
         };
         rivals.is_empty()
@@ -82,8 +103,7 @@ impl Placement<'_> {
                 && self.has_memory(group, &nodes))
     }
 
-    /// Returns the owners of the running roles that a role must keep apart from, and how far.
-    fn rivals(&self, role: &str) -> Vec<(Demand, &String)> {
+    fn rivals(&self, role: &str) -> Vec<Rival<'_>> {
         let mut rivals = Vec::new();
         for rule in &self.model.rules {
             if let Some(demand @ (Demand::DifferentNode | Demand::DifferentSite)) = rule.demand
@@ -91,7 +111,10 @@ impl Placement<'_> {
             {
                 let others = rule.groups.iter().filter(|it| *it != role);
                 let others = others.filter_map(|it| self.roles.get(it.as_str()));
-                rivals.extend(others.map(|(_, owner)| (demand, *owner)));
+                rivals.extend(others.map(|it| Rival {
+                    demand,
+                    owner: it.owner,
+                }));
             }
         }
         rivals
@@ -119,8 +142,8 @@ impl Placement<'_> {
                 .sum()
         };
         let used = |node: &String| -> u64 {
-            let own = self.roles.values().filter(|it| it.1 == node);
-            own.map(|it| size(it.0)).sum()
+            let own = self.roles.values().filter(|it| it.owner == node);
+            own.map(|it| size(it.group)).sum()
         };
         let free = |node: &&String| {
             sizes

@@ -109,7 +109,7 @@ impl Model {
                                 fail; the audit takes one drive away";
                     self.notes.doubt(text, name);
                     // A failed drive degrades every virtual disk of its pool in a lab.
-                    let lun = disk.disk.split_once('/').map_or("", |it| it.1);
+                    let lun = disk.disk.split_once('/').map_or("", |(_, lun)| lun);
                     disk.disk = format!("{DEGRADED_POOL}/{lun}");
                     if let Some(volume) = volume {
                         volume.disk = Some(disk.disk.clone());
@@ -131,7 +131,7 @@ impl Model {
         for pool in &mut pools {
             let disks = &mut pool.virtual_disks;
             for disk in Vec::from_iter(disks.extract_if(.., |it| self.is_at_site(&it.disk))) {
-                let name = disk.disk.split_once('/').map_or("", |it| it.1);
+                let name = disk.disk.split_once('/').map_or("", |(_, lun)| lun);
                 if disk.copies == 1 {
                     self.notes
                         .doubt("the virtual disk has no second copy", name);
@@ -156,8 +156,8 @@ impl Model {
             let Some(Value::Texts(listed)) = volume.private.remove(UNREACHABLE_FROM) else {
                 continue;
             };
-            let nodes = members.iter().filter(|it| listed.contains(&it.1));
-            let nodes: Vec<String> = nodes.map(|it| it.0.clone()).collect();
+            let nodes = members.iter().filter(|(_, real)| listed.contains(real));
+            let nodes: Vec<String> = nodes.map(|(name, _)| name.clone()).collect();
             match volume.disk.as_ref().and_then(|it| it.split_once('/')) {
                 _ if nodes.is_empty() => {}
                 Some((array, lun)) if array == ARRAY || self.site_arrays.contains_key(array) => {

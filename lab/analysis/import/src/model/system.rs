@@ -46,7 +46,7 @@ impl Model {
         let names = self.snapshot.groups.iter().filter(|it| !it.core);
         let (removed, real): (Vec<String>, _) = names
             .map(|it| (it.name.clone(), self.real_name(&it.name).to_owned()))
-            .filter(|it| self.hidden.contains(&it.1))
+            .filter(|(_, real)| self.hidden.contains(real))
             .unzip();
         let snapshot = &mut self.snapshot;
         snapshot.groups.retain(|it| !removed.contains(&it.name));

@@ -11,7 +11,7 @@ const ENDINGS: [&str; 4] = ["xml", "json", "csv", "txt"];
 /// Returns whether a file in a folder may have listings, by its name.
 #[must_use]
 pub fn has_listing_ending(name: &str) -> bool {
-    let ending = name.rsplit_once('.').map_or("", |it| it.1);
+    let ending = name.rsplit_once('.').map_or("", |(_, ending)| ending);
     ENDINGS.iter().any(|it| ending.eq_ignore_ascii_case(it))
 }
 

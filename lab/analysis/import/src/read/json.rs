@@ -121,7 +121,7 @@ fn sections<'a>(document: &'a RawValue, first: &Place) -> Result<(u32, Vec<Secti
 /// Returns a failed listing for each section that a document of this version should have but lacks.
 fn missing(version: u32, sections: &[Section<'_>]) -> Vec<Listing> {
     let is_missing = |(name, since): &(&str, u32)| {
-        *since <= version && sections.iter().all(|it| it.0.as_deref() != Some(name))
+        *since <= version && sections.iter().all(|(own, _)| own.as_deref() != Some(name))
     };
     let failed = |(name, _): (&str, u32)| Listing {
         has_failed: true,

@@ -148,7 +148,7 @@ fn without_escapes(line: &str) -> String {
     let mut parts = line.split("\u{1b}[");
     let first = parts.next();
     let after_final_byte =
-        |part| str::split_once(part, |c| ('@'..='~').contains(&c)).map(|it| it.1);
+        |part| str::split_once(part, |c| ('@'..='~').contains(&c)).map(|(_, rest)| rest);
     first
         .into_iter()
         .chain(parts.filter_map(after_final_byte))

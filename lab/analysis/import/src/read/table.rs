@@ -90,7 +90,7 @@ impl Table {
             }
             printed.push((cells, place));
         }
-        let last = printed.iter().filter_map(|it| it.0.last());
+        let last = printed.iter().filter_map(|(cells, _)| cells.last());
         let widths = self.widths(last.map(|it| it.chars().count()).max().unwrap_or(0));
         let mut above = Vec::new();
         for (cells, place) in printed {
@@ -182,12 +182,16 @@ fn cells(rule_starts: &[usize], line: &str, by_width: bool) -> Option<Vec<String
     let width = |c: char| c.width().filter(|_| by_width).unwrap_or(1);
     let spread = |(at, c): (usize, char)| std::iter::repeat_n((at, c), width(c));
     let screen: Vec<(usize, char)> = line.trim_end().char_indices().flat_map(spread).collect();
+    let is_blank = |(_, c): &(usize, char)| *c == ' ';
     let mut starts = vec![0];
     for start in rule_starts.iter().skip(1) {
         let offset = match screen.get(*start) {
             None => line.len(),
-            Some((offset, ' ')) if screen[start - 1].1 == ' ' => *offset,
-            Some(_) => screen[screen[..*start].iter().rposition(|it| it.1 == ' ')? + 1].0,
+            Some((offset, ' ')) if is_blank(&screen[start - 1]) => *offset,
+            Some(_) => {
+                let (offset, _) = screen[screen[..*start].iter().rposition(is_blank)? + 1];
+                offset
+            }
         };
         if starts
             .last()

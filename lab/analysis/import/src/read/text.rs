@@ -75,7 +75,7 @@ pub(super) fn command(line: &str) -> Option<&str> {
     // sqlcmd numbers its prompts.
     let is_numbered = line
         .split_once("> ")
-        .is_some_and(|it| it.0.parse::<u16>().is_ok());
+        .is_some_and(|(number, _)| number.parse::<u16>().is_ok());
     let is_prompt =
         is_drive || is_numbered || ["PS ", "PS>", ">"].iter().any(|it| line.starts_with(it));
     let is_command = line
@@ -84,7 +84,7 @@ pub(super) fn command(line: &str) -> Option<&str> {
     // An error message also begins with the name of a command, but with a colon after it.
     let is_error = line
         .split_once(": ")
-        .is_some_and(|it| !it.0.trim().contains(' '));
+        .is_some_and(|(command, _)| !command.trim().contains(' '));
     match line.split_once('>') {
         Some((_, typed)) if is_prompt => Some(typed.trim_start_matches('>').trim()),
         _ => (is_command && !is_error).then_some(line),
@@ -156,7 +156,7 @@ pub(super) fn value(text: String) -> Value {
 /// a new listing. With `may_continue`, the records may also extend the last listing if its objects
 /// have the same properties.
 fn add(found: &mut Vec<Listing>, records: Vec<Record>, may_continue: bool) {
-    let covers = |one: &Record, other: &Record| other.fields.iter().all(|it| one.has(&it.0));
+    let covers = |one: &Record, other: &Record| other.fields.iter().all(|(name, _)| one.has(name));
     let takes = |it: &&mut Listing| match (it.records.last(), records.first()) {
         (None, _) => true,
         (Some(last), Some(next)) if may_continue => {

@@ -49,7 +49,7 @@ fn texts(listings: &mut [Listing]) -> impl Iterator<Item = &mut String> {
     let records = listings.iter_mut().flat_map(|it| &mut it.records);
     records
         .flat_map(|it| &mut it.fields)
-        .flat_map(|it| match &mut it.1 {
+        .flat_map(|(_, value)| match value {
             Value::Text(text) => std::slice::from_mut(text),
             Value::Texts(texts) => texts.as_mut_slice(),
             _ => &mut [],

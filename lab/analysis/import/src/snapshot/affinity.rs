@@ -51,8 +51,10 @@ fn demand(rule: &Record) -> Option<Demand> {
         (["DifferentFaultDomain", "3"], Demand::DifferentSite),
         (["DifferentNode", "4"], Demand::DifferentNode),
     ];
-    let found = types.into_iter().find(|it| is(rule, "RuleType", it.0));
-    found.map(|it| it.1)
+    let found = types
+        .into_iter()
+        .find(|(spellings, _)| is(rule, "RuleType", *spellings));
+    found.map(|(_, demand)| demand)
 }
 
 impl Builder<'_> {

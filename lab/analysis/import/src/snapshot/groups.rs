@@ -176,7 +176,7 @@ impl Builder<'_> {
             .groups
             .iter()
             .enumerate()
-            .filter(|it| is_like(it.1));
+            .filter(|(_, group)| is_like(group));
         match (found.next(), found.next()) {
             (Some((_, one)), Some((_, other))) => {
                 let message = format!("`{}` or `{}` may be the core group", one.name, other.name);

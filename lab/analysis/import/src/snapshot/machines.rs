@@ -58,7 +58,9 @@ impl Builder<'_> {
     pub(super) fn add_machines(&mut self) -> Vec<LooseGuest> {
         for record in self.inventory.all(Kind::Host) {
             let name = record.any(&["CSName", "ComputerName", "PSComputerName", "Name"]);
-            let name = name.and_then(|it| Some(self.snapshot.own_server(it)?.0.to_owned()));
+            let name = name
+                .and_then(|it| self.snapshot.own_server(it))
+                .map(|(name, _)| name.to_owned());
             if let Some(node) = self
                 .snapshot
                 .nodes
@@ -102,7 +104,9 @@ impl Builder<'_> {
     fn loose_guest(&mut self, record: &Record, are_roles_found: bool) -> Option<LooseGuest> {
         let name = record.any(&["VMName", "Name"]).unwrap_or_default();
         let listed = record.any(&["ComputerName", "PSComputerName"]);
-        let host = listed.and_then(|it| self.snapshot.own_server(it)?.1);
+        let host = listed
+            .and_then(|it| self.snapshot.own_server(it))
+            .and_then(|(_, host)| host);
         let is_here = host.is_some() || listed.is_none_or(|it| ["localhost", "."].contains(&it));
         // The collector lists no states, and of the guests that are no roles only those that run.
         let runs = match record.get("State") {
@@ -129,7 +133,7 @@ impl Builder<'_> {
     /// `None` for an ambiguous key.
     fn machines_by_name(&self) -> BTreeMap<String, Option<usize>> {
         let (all, mut found) = (self.snapshot.resources.iter().enumerate(), BTreeMap::new());
-        for (at, machine) in all.filter(|it| kind_of(it.1).is_machine()) {
+        for (at, machine) in all.filter(|(_, resource)| kind_of(resource).is_machine()) {
             let name = admin_api::snapshot::machine_name(&machine.name).to_owned();
             let id = machine.private.get("VmID").map(Value::to_string);
             for name in [name, machine.group.clone()].into_iter().chain(id) {
@@ -168,8 +172,11 @@ fn add_switches(record: &Record, into: &mut Properties) {
     if let Some(names) = record.list(SWITCHES).ok().filter(|_| record.has(SWITCHES)) {
         let types = record.list("SwitchType").into_iter().flatten();
         let is_inner = |it: &String| ["Internal", "Private"].contains(&it.as_str());
-        let inner = names.iter().zip(types).filter(|it| is_inner(&it.1));
-        let inner = Vec::from_iter(inner.map(|it| it.0.clone()));
+        let inner = names
+            .iter()
+            .zip(types)
+            .filter(|(_, switch_type)| is_inner(switch_type));
+        let inner = Vec::from_iter(inner.map(|(name, _)| name.clone()));
         into.extend((!inner.is_empty()).then(|| (INNER_SWITCHES.to_owned(), Value::Texts(inner))));
         into.insert(SWITCHES.to_owned(), Value::Texts(names));
     }

@@ -134,6 +134,9 @@ pub(crate) fn release_of(node: &NodeInfo) -> Option<Generation> {
     );
     let mut all = Generation::ALL.into_iter();
     let by_build = all.clone().rfind(|it| Some(it.build()) <= build);
-    by_build
-        .or_else(|| all.find(|it| Some((it.system_version().0, it.system_version().1)) == version))
+    let has_version = |release: &Generation| {
+        let (major, minor, _) = release.system_version();
+        Some((major, minor)) == version
+    };
+    by_build.or_else(|| all.find(has_version))
 }

@@ -109,7 +109,7 @@ pub(super) fn is_column(name: &str) -> bool {
 /// Returns the standard name of a renamed column, if its value identifies the column.
 pub(super) fn name_by_value(value: &Value) -> Option<&'static str> {
     let word = Some(plain(&value.to_string())).filter(|word| word.len() > 1)?;
-    let has_it = |column: &&Column| column.values.iter().any(|it| it.0 == word);
+    let has_it = |column: &&Column| column.values.iter().any(|(known, _)| *known == word);
     Some(COLUMNS[..DISTINCTIVE].iter().find(has_it)?.names[0])
 }
 
@@ -118,9 +118,12 @@ pub(super) fn name_by_value(value: &Value) -> Option<&'static str> {
 pub(super) fn meanings(record: &Record) -> impl Iterator<Item = Result<Meaning, String>> {
     record.fields.iter().filter_map(|(name, value)| {
         let (column, word) = (column(name)?, plain(&value.to_string()));
-        let mut fitting = column.values.iter().filter(|it| may_be_same(it.0, &word));
-        let first = fitting.next().map(|it| it.1);
-        let meaning = first.filter(|first| fitting.all(|other| other.1 == *first));
+        let mut fitting = column
+            .values
+            .iter()
+            .filter(|(known, _)| may_be_same(known, &word));
+        let first = fitting.next().map(|(_, meaning)| *meaning);
+        let meaning = first.filter(|first| fitting.all(|(_, other)| other == first));
         let meaning = meaning.or(UNKNOWN.contains(&word.as_str()).then_some(Nothing));
         Some(
             meaning

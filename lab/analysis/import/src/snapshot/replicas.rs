@@ -78,7 +78,7 @@ pub(crate) fn name_aliases(record: &mut Record) {
         let is_ignored = IGNORED.split(' ').any(|it| it.eq_ignore_ascii_case(name));
         plain(name) == "state" || !(reads(name) || is_ignored)
     };
-    for (name, value) in record.fields.iter_mut().filter(|it| is_free(&it.0)) {
+    for (name, value) in record.fields.iter_mut().filter(|(name, _)| is_free(name)) {
         // The suffix avoids a clash with a column that already has the standard name.
         if let Some(usual) = name_by_value(value) {
             *name = format!("{usual}_desc");
@@ -148,9 +148,10 @@ impl Builder<'_> {
                     ));
                     all.len() - 1
                 });
+            let (_, rows) = &mut all[position];
             for meaning in meanings(record) {
                 match meaning {
-                    Ok(meaning) => all[position].1.add(meaning),
+                    Ok(meaning) => rows.add(meaning),
                     Err(cell) => self.doubt(&format!("{cell} is not understood"), at),
                 }
             }
@@ -243,7 +244,9 @@ impl Builder<'_> {
                 && name
                     .is_none_or(|name| may_be_same(name, &it.name) || may_be_same(name, &it.group))
         };
-        let mut found = (0..).zip(&self.snapshot.resources).filter(|it| is_it(it.1));
+        let mut found = (0..)
+            .zip(&self.snapshot.resources)
+            .filter(|(_, resource)| is_it(resource));
         match (found.next(), found.next(), name) {
             (Some((at, _)), None, _) => Ok(at),
             (None, _, Some(name)) => {

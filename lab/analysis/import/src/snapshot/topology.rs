@@ -110,7 +110,7 @@ fn fault_domains_of(node: &Record) -> Vec<FaultDomainInfo> {
     let levels = listed
         .iter()
         .filter_map(|it| it.split_once(':'))
-        .filter(|it| !it.1.is_empty());
+        .filter(|(_, name)| !name.is_empty());
     let mut parent = None;
     let below = |(kind, name)| domain(kind, name, parent.replace(name));
     levels

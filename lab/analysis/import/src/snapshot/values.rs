@@ -21,10 +21,9 @@ const WORDS: [(&str, &str, u64); 10] = [
 /// Returns the properties of a record that have a value, and those of [`NEVER_EMPTY`] even if
 /// empty.
 pub(super) fn properties(record: &Record) -> Properties {
-    let given = record
-        .fields
-        .iter()
-        .filter(|it| it.1 != Value::Text(String::new()) || NEVER_EMPTY.contains(&it.0.as_str()));
+    let given = record.fields.iter().filter(|(name, value)| {
+        *value != Value::Text(String::new()) || NEVER_EMPTY.contains(&name.as_str())
+    });
     given
         .map(|(name, it)| (name.clone(), typed(name, it)))
         .collect()
@@ -34,8 +33,8 @@ pub(crate) fn typed(name: &str, value: &Value) -> Value {
     let Value::Text(text) = value else {
         return value.clone();
     };
-    let is_it = |it: &&(&str, &str, u64)| {
-        it.0.eq_ignore_ascii_case(name) && crate::record::may_be_same(it.1, text)
+    let is_it = |(property, word, _): &&(&str, &str, u64)| {
+        property.eq_ignore_ascii_case(name) && crate::record::may_be_same(word, text)
     };
     let number = match WORDS.iter().filter(is_it).collect::<Vec<_>>()[..] {
         [(.., number)] => Some(*number),

@@ -72,7 +72,9 @@ fn partner(pair: &Record, name: &str, is_source: Option<bool>) -> Option<Partner
     let mut orders = [("Source", "Destination"), ("Destination", "Source")];
     // In two clusters both groups may have the same name.
     orders.rotate_left(usize::from(is_source == Some(false)));
-    let (here, there) = orders.into_iter().find(|it| group(it.0) == Some(name))?;
+    let (here, there) = orders
+        .into_iter()
+        .find(|(here, _)| group(*here) == Some(name))?;
     Some(Partner {
         group: group(there)?.to_owned(),
         computers: computer(here).zip(computer(there)).map(Into::into),

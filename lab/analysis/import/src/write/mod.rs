@@ -120,14 +120,14 @@ impl Model {
         let all = resources
             .chain(groups)
             .chain(nodes)
-            .filter(|it| it.1.contains(':'));
+            .filter(|(_, place)| place.contains(':'));
         let named = all
             .clone()
-            .filter(|it| line.contains(it.0) || error.message.contains(it.0))
-            .max_by_key(|it| it.0.len());
+            .filter(|(name, _)| line.contains(*name) || error.message.contains(*name))
+            .max_by_key(|(name, _)| name.len());
         let place = named
             .or(all.clone().next_back())
-            .map_or("the input", |it| it.1);
+            .map_or("the input", |(_, place)| place);
         Problem::new(
             place,
             message,

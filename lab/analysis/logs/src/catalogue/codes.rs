@@ -182,7 +182,10 @@ impl Code {
             }
             _ => self.win32().and_then(win32_meaning),
         };
-        let words = self.name.split_once("_E_").map_or(self.name, |it| it.1);
+        let words = self
+            .name
+            .split_once("_E_")
+            .map_or(self.name, |(_, words)| words);
         let words = words
             .trim_start_matches("ERROR_")
             .trim_start_matches("STATUS_");

@@ -107,7 +107,7 @@ impl Event {
     pub fn numbered(id: u16) -> impl Iterator<Item = &'static Self> {
         EVENTS
             .range((id, Provider::Unnamed)..=(id, Provider::Other))
-            .map(|it| it.1)
+            .map(|(_, event)| event)
     }
 
     /// Returns its usual causes and what to check; `None` if it reports no trouble.
@@ -117,13 +117,18 @@ impl Event {
     }
 }
 
-/// Returns the usual causes of an [`Event::family`], and what to check.
+/// Returns what to check after an event of an [`Event::family`].
 #[must_use]
-pub fn advice_for(family: &str) -> Option<(&'static str, &'static str)> {
+pub fn checks_for(family: &str) -> Option<&'static str> {
+    advice_for(family).map(|(_, checks)| checks)
+}
+
+/// Returns the usual causes of an [`Event::family`], and what to check.
+fn advice_for(family: &str) -> Option<(&'static str, &'static str)> {
     advice::ADVICE
         .iter()
-        .find(|it| it.0 == family)
-        .map(|it| (it.1, it.2))
+        .find(|(own, ..)| *own == family)
+        .map(|(_, causes, checks)| (*causes, *checks))
 }
 
 #[cfg(test)]

@@ -73,8 +73,8 @@ impl Provider {
         let has_word = |word| text.split([' ', ',', ';', '\t']).any(|it| it == word);
         PARTS
             .iter()
-            .find(|it| spaced.contains(it.0))
-            .or_else(|| WORDS.iter().find(|it| has_word(it.0)))
-            .map_or(Self::Other, |it| it.1)
+            .find(|(part, _)| spaced.contains(part))
+            .or_else(|| WORDS.iter().find(|(word, _)| has_word(*word)))
+            .map_or(Self::Other, |(_, provider)| *provider)
     }
 }

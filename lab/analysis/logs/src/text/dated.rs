@@ -69,13 +69,13 @@ pub(super) fn parse(line: &str, heading: Provider) -> Option<Record> {
         // Format-Table may have the level, and then the provider, after the number.
         let has_level = after
             .get(index + 1)
-            .is_some_and(|it| Level::of(it.1).is_some());
+            .is_some_and(|(_, word)| Level::of(word).is_some());
         let tail = rest[end(index + usize::from(has_level))..].trim_start_matches(GAPS);
         let column = Some(tail)
             .filter(|_| index == 0 && heading == Provider::Unnamed)
             .and_then(provider_column);
         let known = column
-            .map(|it| it.0)
+            .map(|(provider, _)| provider)
             .or(named.into_iter().find(|it| *it != Provider::Other));
         if level.is_some() || known.is_some() || index == 0 {
             // Words between the level and the number are the name of a provider that is not known
@@ -84,10 +84,11 @@ pub(super) fn parse(line: &str, heading: Provider) -> Option<Record> {
                 index > usize::from(start == 0 || !line.starts_with(char::is_alphabetic));
             let unknown = if is_named { Provider::Other } else { heading };
             record.provider = known.unwrap_or(unknown);
-            record.event = event_number(after[index].1);
+            let (_, word) = after[index];
+            record.event = event_number(word);
             let mut hosts = after[..index].iter().map(|(_, word)| *word);
             record.computer = hosts.find(|word| is_host(word)).map(str::to_owned);
-            message = column.map_or(tail, |it| it.1);
+            message = column.map_or(tail, |(_, text)| text);
         }
     }
     if let Some((at, process)) = after.first().filter(|_| is_sql) {
@@ -105,7 +106,7 @@ fn provider_column(text: &str) -> Option<(Provider, &str)> {
         false => text
             .split_once("  ")
             .or(text.split_once('\t'))
-            .filter(|it| it.0.len() < 32 && !it.0.ends_with('.'))?,
+            .filter(|(name, _)| name.len() < 32 && !name.ends_with('.'))?,
     };
     Some((Provider::of(name), rest))
 }
@@ -131,8 +132,12 @@ pub(super) fn sql_error(text: &str) -> Option<(u16, Level, bool)> {
 /// Parses a row of ERRORLOG that was pasted without its time. Only an error's number or the process
 /// shows that it is one.
 pub(super) fn undated_errorlog(line: &str) -> Option<Record> {
-    let process = line.split_once(' ').filter(|it| it.0.starts_with("spid"));
-    let text = process.map(|it| it.1).or(sql_error(line).map(|_| line))?;
+    let process = line
+        .split_once(' ')
+        .filter(|(process, _)| process.starts_with("spid"));
+    let text = process
+        .map(|(_, text)| text)
+        .or(sql_error(line).map(|_| line))?;
     let mut record = Record {
         form: Form::Printed,
         provider: Provider::SqlServer,

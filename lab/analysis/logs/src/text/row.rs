@@ -35,7 +35,7 @@ pub(super) fn parse(line: &str, is_event: bool) -> Option<Record> {
     let mut record = Record {
         form: Form::ClusterLog,
         stamp,
-        level: level.map(|it| if is_critical { Level::Critical } else { it.0 }),
+        level: level.map(|(level, _)| if is_critical { Level::Critical } else { level }),
         provider: Provider::Cluster,
         // Ignore the process id of rows in the named sections: they are not in order with the
         // diagnostic rows, so they would look like restarts of the service.

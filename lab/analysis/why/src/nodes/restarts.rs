@@ -119,7 +119,7 @@ pub(super) fn crash<'a>(burst: &Burst<'a>) -> Option<BurstFinding<'a>> {
         (Class::NodeLost, Cause::NodeDown, certainty),
         summary,
     );
-    finding.reason = Some(stop.map_or(first, |it| it.0));
+    finding.reason = Some(stop.map_or(first, |(row, _)| row));
     finding
         .nodes
         .extend(rows.iter().filter_map(|it| it.node.as_deref()));

@@ -29,6 +29,14 @@ pub(super) struct Scene<'a> {
     pub(super) past: &'a Past<'a>,
 }
 
+struct LastOutage<'a> {
+    /// The start of its last period.
+    from: Option<Time>,
+    outage: &'a LoggedOutage,
+    /// The number of its incident, from 1.
+    number: usize,
+}
+
 pub(super) fn of(
     logs: &Logs,
     incidents: &[Incident],
@@ -74,8 +82,8 @@ pub(super) fn of(
 impl Incident {
     /// Returns whether it was going on at that time, and a node is among those that were lost.
     fn has_lost(&self, node: &str, at: Time) -> bool {
-        let (first, last) = self.setting.window;
-        (first..=last).contains(&at) && self.nodes.iter().any(|it| it == node)
+        (self.setting.from..=self.setting.until).contains(&at)
+            && self.nodes.iter().any(|it| it == node)
     }
 }
 
@@ -92,7 +100,7 @@ impl<'a> Scene<'a> {
         // A later incident may quote the row as evidence.
         let has_row = |it: &Incident| {
             let mut rows = it.timeline.iter();
-            it.setting.window.0 <= row.at && rows.any(|it| it.line == row.line && it.file == *file)
+            it.setting.from <= row.at && rows.any(|it| it.line == row.line && it.file == *file)
         };
         let node = name.or(row.node.as_deref()).unwrap_or_default();
         // Another incident of that time may have the row in its timeline too.
@@ -181,13 +189,12 @@ impl<'a> Scene<'a> {
             .filter(|it| !self.members.has_after(node, it.at))
     }
 
-    /// Returns the last outage of each role, with the start of its last period and the number of
-    /// its incident.
-    fn last_outages(&self) -> BTreeMap<&'a str, (Option<Time>, &'a LoggedOutage, usize)> {
-        let mut last: BTreeMap<&str, (Option<Time>, &LoggedOutage, usize)> = BTreeMap::new();
+    /// Returns the last outage of each role.
+    fn last_outages(&self) -> BTreeMap<&'a str, LastOutage<'a>> {
+        let mut last: BTreeMap<&str, LastOutage<'_>> = BTreeMap::new();
         // An exceeded threshold only follows from the failures before it, so those are seen first.
         let mut incidents = Vec::from_iter((1..).zip(self.incidents));
-        incidents.sort_by_key(|it| it.1.class == Class::Threshold);
+        incidents.sort_by_key(|(_, incident)| incident.class == Class::Threshold);
         for (number, incident) in incidents {
             for outage in &incident.outages {
                 let from = outage.periods.last().map(|it| it.from);
@@ -196,9 +203,16 @@ impl<'a> Scene<'a> {
                 };
                 if last
                     .get(outage.role.as_str())
-                    .is_none_or(|it| it.0 < from && !follows(it.1))
+                    .is_none_or(|it| it.from < from && !follows(it.outage))
                 {
-                    last.insert(&outage.role, (from, outage, number));
+                    last.insert(
+                        &outage.role,
+                        LastOutage {
+                            from,
+                            outage,
+                            number,
+                        },
+                    );
                 }
             }
         }
@@ -239,29 +253,38 @@ impl<'a> Scene<'a> {
                         .match_indices('_')
                         .any(|(at, _)| names.contains(&name[..at]))
         };
-        let open = last.into_iter().filter(|(name, (from, outage, number))| {
-            let incident = &self.incidents[number - 1];
-            let is_planned = incident.class == Class::None
-                || incident.class == Class::Offline && incident.has_reason;
-            !outage.is_over
-                && !is_planned
-                && !is_part(name)
-                && back
-                    .get(&Some(*name))
-                    .copied()
-                    .flatten()
-                    .zip(*from)
-                    .is_none_or(|(back, from)| back <= from)
-        });
+        let open = last.into_iter().filter(
+            |(
+                name,
+                LastOutage {
+                    from,
+                    outage,
+                    number,
+                },
+            )| {
+                let incident = &self.incidents[number - 1];
+                let is_planned = incident.class == Class::None
+                    || incident.class == Class::Offline && incident.has_reason;
+                !outage.is_over
+                    && !is_planned
+                    && !is_part(name)
+                    && back
+                        .get(&Some(*name))
+                        .copied()
+                        .flatten()
+                        .zip(*from)
+                        .is_none_or(|(back, from)| back <= from)
+            },
+        );
         let logged_until = self.logged_until(nodes);
-        let down = |(name, (since, _, number)): (&str, (Option<Time>, _, usize))| {
+        let down = |(name, LastOutage { from, number, .. }): (&str, _)| {
             // Only the node that takes over a role logs that the role is back.
             let has_lost_owner = matches!(
                 self.incidents[number - 1].class,
                 Class::NodeLost | Class::Network
             );
             let evidence = match self.logs.has_whole_log() {
-                true if !has_lost_owner || logged_until >= since => Evidence::WholeLog,
+                true if !has_lost_owner || logged_until >= from => Evidence::WholeLog,
                 _ => Evidence::Extract,
             };
             let (kind, name) = match name {
@@ -271,7 +294,7 @@ impl<'a> Scene<'a> {
                 _ => (DownKind::Resource, name),
             };
             Down {
-                since,
+                since: from,
                 incident: Some(number),
                 ..Down::new(kind, Some(name), evidence, "is down")
             }
@@ -364,8 +387,8 @@ impl<'a> Scene<'a> {
             .iter()
             .any(|it| is_quorum_loss(it) && it.node == row.node);
         let has_cost_quorum = self.incidents.iter().any(|it| {
-            let (first, last) = it.setting.window;
-            it.setting.lacks_witness && (first.plus(-4 * LINGERS)..=last).contains(&row.at)
+            let times = it.setting.from.plus(-4 * LINGERS)..=it.setting.until;
+            it.setting.lacks_witness && times.contains(&row.at)
         });
         let name = row.subject.as_deref();
         (has_cost_quorum || !is_lost_race).then(|| {
@@ -388,7 +411,10 @@ impl<'a> Scene<'a> {
             .filter(|it| matches!(it.kind, DownKind::Role | DownKind::Resource))
         {
             let name = down.name.as_deref().unwrap_or_default();
-            if let Some((volume, disk)) = disks.iter().find(|it| *it.0 == name || *it.1 == name) {
+            if let Some((volume, disk)) = disks
+                .iter()
+                .find(|(volume, disk)| **volume == name || **disk == name)
+            {
                 (down.kind, down.name) = (DownKind::Volume, Some((*volume).to_owned()));
                 down.part = Some((*disk).to_owned());
             }

@@ -92,7 +92,9 @@ impl<'a> Membership<'a> {
             if let Some(own) = views.remove(&writer) {
                 let is_same =
                     |it: &Fact| it.detail == own.detail && it.at.since(own.at).abs() < 5.0;
-                let others = views.extract_if(.., |_, it| is_same(it)).map(|it| it.0);
+                let others = views
+                    .extract_if(.., |_, it| is_same(it))
+                    .map(|(node, _)| node);
                 all.join(others.chain([writer]).chain(members(logs, own)), own.at);
             }
         }
@@ -115,11 +117,12 @@ impl<'a> Membership<'a> {
 
     /// Returns when a node last joined.
     pub(super) fn joined(&self, node: &str) -> Option<Time> {
-        let mut all = self.joined.iter();
-        Some(
-            *all.find(|it| it.0.is_some_and(|it| it.eq_ignore_ascii_case(node)))?
-                .1,
-        )
+        let is_it = |name: &str| name.eq_ignore_ascii_case(node);
+        let (_, at) = self
+            .joined
+            .iter()
+            .find(|(name, _)| name.is_some_and(is_it))?;
+        Some(*at)
     }
 }
 

@@ -9,8 +9,14 @@ use crate::links::MOMENT;
 use crate::nodes::{is_quorum_loss, subjects};
 use crate::objects::member_numbers;
 
-/// How new a node's cluster database is: its forced start, and when the node last was a member.
-pub(crate) type Version = (Option<ForcedStart>, Option<Time>);
+/// How new a node's cluster database is. A forced start outranks any time.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Version {
+    /// The last forced start that the node has taken part in.
+    pub(crate) forced: Option<ForcedStart>,
+    /// When the node last was a member.
+    pub(crate) member_at: Option<Time>,
+}
 
 /// What the rows up to some time show of each node.
 pub(crate) struct Past<'a> {
@@ -22,8 +28,8 @@ pub(crate) struct Past<'a> {
 
 #[derive(Default)]
 struct Node<'a> {
-    /// The row of its last view, and the members of that.
-    view: Option<(&'a Fact, BTreeSet<Name>)>,
+    /// Its last view.
+    view: Option<View<'a>>,
     /// The nodes that it has removed since.
     removed: BTreeSet<Name>,
     /// Since when it has been out of the cluster, or waits for votes.
@@ -34,13 +40,21 @@ struct Node<'a> {
     has_ended: bool,
     /// When its service last started without such a row, as after a power cut.
     boot: Option<Time>,
-    forced: Option<ForcedStart>,
-    member_at: Option<Time>,
+    version: Version,
+}
+
+struct View<'a> {
+    row: &'a Fact,
+    members: BTreeSet<Name>,
 }
 
 impl Node<'_> {
     fn sees(&self, other: &str) -> bool {
-        !self.removed.contains(other) && self.view.as_ref().is_none_or(|it| it.1.contains(other))
+        !self.removed.contains(other)
+            && self
+                .view
+                .as_ref()
+                .is_none_or(|it| it.members.contains(other))
     }
 }
 
@@ -116,13 +130,16 @@ impl<'a> Past<'a> {
             return;
         };
         let mut own = self.nodes.remove(&writer).unwrap_or_default();
-        own.forced = own.forced.max(fact.forced_start());
+        own.version.forced = own.version.forced.max(fact.forced_start());
         own.left = own.left.max(is_exit(fact).then_some(fact.at));
         let mut is_member = false;
         match fact.kind {
             Kind::View => {
                 let members = member_numbers(fact).map(|it| numbered(self.logs, it));
-                own.view = Some((fact, members.collect()));
+                own.view = Some(View {
+                    row: fact,
+                    members: members.collect(),
+                });
                 own.removed.clear();
             }
             Kind::NodeRemoved => {
@@ -151,15 +168,20 @@ impl<'a> Past<'a> {
         }
         if is_member && !self.is_ending(fact) {
             // A log that is cut off still has the events of a return, but not the view of it.
-            let is_outdated = |(row, _): &mut (&Fact, _)| own.left > Some(row.at);
+            let is_outdated = |view: &mut View<'_>| own.left > Some(view.row.at);
             if own.view.take_if(is_outdated).is_some() {
                 own.removed.clear();
             }
-            (own.out, own.member_at) = (None, Some(fact.at));
-            let members = own.view.iter().flat_map(|(_, members)| members);
+            own.out = None;
+            own.version.member_at = Some(fact.at);
+            let members = own.view.iter().flat_map(|it| &it.members);
             for name in members.filter(|it| **it != writer && own.sees(it)) {
                 let other = self.nodes.entry(Name::clone(name)).or_default();
-                (other.forced, other.member_at) = (other.forced.max(own.forced), own.member_at);
+                let forced = other.version.forced.max(own.version.forced);
+                other.version = Version {
+                    forced,
+                    ..own.version
+                };
             }
         }
         self.nodes.insert(writer, own);
@@ -174,14 +196,15 @@ impl<'a> Past<'a> {
     /// Returns the version of a node's cluster database; the higher, the newer.
     pub(crate) fn version(&self, node: &str) -> Version {
         let own = self.nodes.get(&self.name(node));
-        own.map_or((None, None), |it| (it.forced, it.member_at))
+        own.map(|it| it.version).unwrap_or_default()
     }
 
     /// Returns the nodes with the newest cluster database, of those whose logs were read.
     pub(crate) fn newest(&self) -> Vec<&str> {
         let versions = self.nodes.iter();
-        let versions = versions.filter(|(name, it)| it.member_at.is_some() && self.has_log(name));
-        let versions = versions.map(|(name, it)| (&**name, (it.forced, it.member_at)));
+        let versions =
+            versions.filter(|(name, it)| it.version.member_at.is_some() && self.has_log(name));
+        let versions = versions.map(|(name, it)| (&**name, it.version));
         let newest = versions.clone().map(|(_, version)| version).max();
         let newest = versions.filter(|(_, version)| Some(*version) == newest);
         newest.map(|(name, _)| name).collect()
@@ -189,7 +212,11 @@ impl<'a> Past<'a> {
 
     /// Returns the last forced start within the time of the logs, and the name of its node.
     pub(crate) fn forced(&self) -> Option<(ForcedStart, Name)> {
-        let last = self.nodes.values().filter_map(|it| it.forced).max()?;
+        let last = self
+            .nodes
+            .values()
+            .filter_map(|it| it.version.forced)
+            .max()?;
         let is_logged = self.logs.facts.first()?.at <= last.at.plus(LINGERS);
         is_logged.then(|| (last, numbered(self.logs, last.node)))
     }
@@ -203,7 +230,7 @@ impl<'a> Past<'a> {
             .filter(|it| it.out.is_none());
         let forced = self.forced().filter(|_| self.has_log(node));
         own.zip(forced)
-            .is_some_and(|(own, (start, _))| own.forced < Some(start))
+            .is_some_and(|(own, (start, _))| own.version.forced < Some(start))
     }
 
     /// Returns whether a node is out of the cluster, and already was at a time.
@@ -219,12 +246,12 @@ impl<'a> Past<'a> {
 
     /// Returns the member that has the newest database and the last view, with the row of that.
     pub(super) fn last_view(&self) -> Option<(&str, &'a Fact)> {
-        let members = self.nodes.iter().filter(|(_, it)| it.out.is_none());
-        let views = members.filter_map(|(name, it)| {
-            let (row, _) = it.view.as_ref()?;
-            Some(((it.forced, it.member_at?, row.at), (&**name, *row)))
-        });
-        Some(views.max_by_key(|(version, _)| *version)?.1)
+        let is_member = |node: &Node<'_>| node.out.is_none() && node.version.member_at.is_some();
+        let members = self.nodes.iter().filter(|(_, it)| is_member(it));
+        let views =
+            members.filter_map(|(name, it)| Some((name, it.version, it.view.as_ref()?.row)));
+        let (name, _, row) = views.max_by_key(|(_, version, row)| (*version, row.at))?;
+        Some((name, row))
     }
 
     /// Returns whether the cluster log of a node was read.

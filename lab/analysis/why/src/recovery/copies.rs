@@ -23,8 +23,9 @@ struct Copies {
     source: Vec<String>,
     /// The nodes of the other copy; without any, all other nodes.
     destination: Vec<String>,
-    /// The replication groups of the source and of the destination.
-    groups: (Option<String>, Option<String>),
+    /// The replication group of the source.
+    source_group: Option<String>,
+    destination_group: Option<String>,
     is_synchronous: Option<bool>,
     is_behind: bool,
     /// Whether the input leaves it open that the disks are replicated.
@@ -128,7 +129,8 @@ impl<'a> Search<'_, 'a> {
             source: owners(&partners.disks)
                 .or_else(|| self.site_with(first).filter(|_| !is_open))?,
             destination: owners(&partners.destination_disks).unwrap_or_default(),
-            groups: (Some(partners.source), partners.destination),
+            source_group: Some(partners.source),
+            destination_group: partners.destination,
             is_synchronous: partners.is_synchronous,
             // The loss of the source ends the replication, so only an earlier state counts.
             is_behind: partners.is_in_sync == Some(false)
@@ -238,7 +240,7 @@ impl<'a> Plan<'a> {
             && others.iter().all(is_unseen)
         {
             copies.destination = std::mem::replace(&mut copies.source, others);
-            copies.groups = (copies.groups.1.take(), copies.groups.0.take());
+            std::mem::swap(&mut copies.source_group, &mut copies.destination_group);
             copies.is_behind = true;
         }
     }
@@ -272,9 +274,9 @@ impl<'a> Plan<'a> {
             },
             turn: ReplicationReversal {
                 node: node.clone(),
-                group: copies.groups.1,
+                group: copies.destination_group,
                 old_node: copies.source.first().cloned(),
-                old_group: copies.groups.0,
+                old_group: copies.source_group,
                 disks: copies.disks,
             },
             users,

@@ -170,7 +170,7 @@ impl<'a> Plan<'a> {
         let mut nodes = nodes.chain(self.running().into_iter().map(String::as_str));
         let forced = self.past.forced();
         let forced =
-            forced.filter(|(start, _)| nodes.any(|it| self.past.version(it).0 < Some(*start)));
+            forced.filter(|(start, _)| nodes.any(|it| self.past.version(it).forced < Some(*start)));
         let place = match forced {
             Some((start, node)) => format!(" on {node} at {}", start.at),
             None => self.is_forced_now().then(String::new)?,

@@ -105,8 +105,9 @@ impl History<'_> {
         let is_own = self.is_about_group(fact);
         let ends = is_own && matches!(fact.object.as_deref(), Some("Online" | "PRIMARY_NORMAL"));
         // Of two clusters, the forced one counts.
-        let goes_on =
-            |it: &Term| it.node == writer && !it.is_over || it.forced > past.version(&writer).0;
+        let goes_on = |it: &Term| {
+            it.node == writer && !it.is_over || it.forced > past.version(&writer).forced
+        };
         if is_own && is_online(fact) && !self.term.as_ref().is_some_and(goes_on) {
             self.begin(past, &writer, fact.at);
         } else if ends && self.term.is_none() {
@@ -142,7 +143,7 @@ impl History<'_> {
         let members = self.followers.keys().filter(|it| past.sees(node, it));
         self.term = Some(Term {
             node: Name::clone(node),
-            forced: past.version(node).0,
+            forced: past.version(node).forced,
             members: members.cloned().collect(),
             is_over: false,
             from,
@@ -162,7 +163,11 @@ impl History<'_> {
     /// Records which secondaries follow the primary from this time on.
     fn compare(&mut self, past: &Past<'_>, at: Time) {
         let Some(term) = &self.term else { return };
-        for (node, follower) in self.followers.iter_mut().filter(|it| *it.0 != term.node) {
+        for (node, follower) in self
+            .followers
+            .iter_mut()
+            .filter(|(node, _)| **node != term.node)
+        {
             if follower.is_suspended || !past.sees(&term.node, node) {
                 follower.lose(at);
             } else if follower.behind.is_some() {
@@ -180,7 +185,7 @@ impl History<'_> {
             None => {
                 term.from < forced.at
                     || self.followers.contains_key(&node) && !term.members.contains(&node)
-                    || past.version(&term.node).0.is_none()
+                    || past.version(&term.node).forced.is_none()
             }
         }))
     }

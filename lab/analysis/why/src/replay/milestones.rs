@@ -123,10 +123,11 @@ pub(super) fn compare(
 ) -> (Vec<Milestone>, Vec<String>) {
     let found = Vec::from_iter(first_rows(real).into_iter().zip(first_rows(simulated)));
     let timed = |fact: &&Fact| fact.resolution.is_some();
-    let anchor = found
+    let (real_anchor, simulated_anchor) = found
         .iter()
-        .find_map(|(real, simulated)| real.filter(timed).zip(*simulated));
-    let origin = anchor.map(|it| it.0).or(real.first());
+        .find_map(|(real, simulated)| real.filter(timed).zip(*simulated))
+        .unzip();
+    let origin = real_anchor.or(real.first());
     let covered = whole_until.zip(origin).map(|(end, it)| end.since(it.at));
     let (mut milestones, mut differences) = (Vec::new(), Vec::new());
     for ((what, _, is_timed), (in_logs, played)) in MILESTONES.into_iter().zip(found) {
@@ -135,11 +136,11 @@ pub(super) fn compare(
             what,
             is_in_logs: in_logs.is_some(),
             real: since(in_logs.filter(timed), origin),
-            simulated: since(played, anchor.map(|it| it.1).or(simulated.first())),
+            simulated: since(played, simulated_anchor.or(simulated.first())),
         };
         let steps = in_logs
             .into_iter()
-            .chain(anchor.map(|it| it.0))
+            .chain(real_anchor)
             .filter_map(|it| it.resolution);
         let tolerance = TOLERANCE + f64::from(steps.max().unwrap_or(0)) / 1_000.0;
         differences.extend(match (in_logs, milestone.real, milestone.simulated) {
@@ -148,7 +149,7 @@ pub(super) fn compare(
             (None, _, Some(simulated)) => covered
                 .is_some_and(|it| simulated + tolerance <= it)
                 .then(|| format!("In the simulator {what}, and in the logs not.")),
-            (_, Some(real), Some(simulated)) if is_timed && anchor.is_some() => {
+            (_, Some(real), Some(simulated)) if is_timed && real_anchor.is_some() => {
                 let (gap, side) = (
                     (real - simulated).abs(),
                     if real > simulated { "later" } else { "earlier" },

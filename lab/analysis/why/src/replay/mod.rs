@@ -30,8 +30,10 @@ const LASTS_MAX: Duration = Duration::from_secs(900);
 pub(crate) struct Setting {
     /// The faults that fit, each with how long it lasted if the rows show that.
     pub(crate) faults: Vec<(Fault, Option<Duration>)>,
-    /// The times of the incident's first and last row (log line or event).
-    pub(crate) window: (Time, Time),
+    /// A time shortly before the incident's first row (log line or event).
+    pub(crate) from: Time,
+    /// The time of its last row.
+    pub(crate) until: Time,
     /// Whether the rows show that the fault ended by itself, so that a longer timeout may help.
     pub(crate) is_transient: bool,
     /// Whether the witness had failed before.
@@ -80,7 +82,7 @@ impl Report {
         }
         let failures = self.incidents.iter();
         let failures = failures.filter(|it| it.class.is_failure());
-        let failures = failures.filter_map(|it| Some((it.start?, it.setting.window.1)));
+        let failures = failures.filter_map(|it| Some((it.start?, it.setting.until)));
         let failures = Vec::from_iter(failures);
         let mut playable = Vec::from_iter(0..self.incidents.len());
         playable.retain(|it| !self.incidents[*it].setting.faults.is_empty());
@@ -110,7 +112,7 @@ impl Report {
             .start
             .and_then(|it| failed_witness(logs, it.plus(-MOMENT)));
         // A node that takes a role over has been resumed.
-        let still = present::drained(logs, incident.setting.window.1);
+        let still = present::drained(logs, incident.setting.until);
         let drained = incident
             .start
             .into_iter()
@@ -141,7 +143,8 @@ impl Incident {
         logs: &'l Logs,
         failures: &[(Time, Time)],
     ) -> (&'l [Fact], Option<Time>) {
-        let (mut first, last) = self.setting.window;
+        let mut first = self.setting.from;
+        let last = self.setting.until;
         let mut end = logs.facts.last().map_or(last, |it| it.at);
         for (from, to) in failures {
             let Some(start) = self.start else { break };
@@ -165,7 +168,7 @@ impl Incident {
         failures: &[(Time, Time)],
         others: &OtherLosses,
     ) {
-        let real = logs.between(self.setting.window.0, self.setting.window.1);
+        let real = logs.between(self.setting.from, self.setting.until);
         let observed = self.own_rows(logs, failures);
         let moved = real
             .of(&[Kind::RoleMoved])

@@ -192,12 +192,13 @@ pub(crate) fn findings(logs: &Logs) -> (Vec<BurstFinding<'_>>, usize) {
             continue;
         };
         let key = key(class, fact);
-        let is_open = |index: &usize| {
-            let last = bursts[*index].1.facts.last();
+        let is_open = |burst: &&mut Burst<'_>| {
+            let last = burst.facts.last();
             last.is_some_and(|last| fact.at <= last.at.plus(BURST_GAP))
         };
-        match latest.get(&(class, key)).copied().filter(is_open) {
-            Some(index) => bursts[index].1.facts.push(fact),
+        let entry = latest.get(&(class, key)).map(|index| &mut bursts[*index]);
+        match entry.map(|(_, burst)| burst).filter(is_open) {
+            Some(burst) => burst.facts.push(fact),
             None => {
                 latest.insert((class, key), bursts.len());
                 bursts.push((

@@ -156,6 +156,6 @@ pub(super) fn failed<'a>(burst: &Burst<'a>) -> BurstFinding<'a> {
     );
     finding
         .checks
-        .extend(logs::advice_for(family).map(|it| format!("Check {}.", it.1)));
+        .extend(logs::checks_for(family).map(|it| format!("Check {it}.")));
     finding
 }

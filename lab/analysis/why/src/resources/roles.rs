@@ -154,7 +154,7 @@ pub(super) fn health_check<'a>(class: Class, burst: &Burst<'a>) -> BurstFinding<
     let (resources, reasons) = (burst.resources(), burst.reasons());
     if class == Class::Witness {
         let summary = format!("The witness failed{reasons}.");
-        let advice = logs::advice_for("witness").unwrap_or_default().1;
+        let advice = logs::checks_for("witness").unwrap_or_default();
         return BurstFinding::unknown(&burst.facts, class, summary)
             .check(format!("Check {advice}."))
             .played_as(Fault::Witness, None);

@@ -13,7 +13,7 @@ pub(crate) fn opened(source: &Source) -> Vec<TextEdit> {
         let words = line.trim_start();
         let indent = line.len() - words.len();
         if !words.is_empty() && !words.starts_with('#') {
-            if let Some((at, rest, _)) = above.filter(|it: &(_, _, _)| it.2 == indent) {
+            if let Some((at, rest, _)) = above.filter(|&(_, _, above)| above == indent) {
                 edits.extend(without_braces(at, rest, indent));
             }
             let item = words.strip_prefix("- ").filter(|it| it.starts_with('{'));

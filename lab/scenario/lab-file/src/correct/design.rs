@@ -18,7 +18,11 @@ pub(super) fn lab(root: &mut Node) {
         }
         None if root.child("include").is_none() => {
             let machines = root.child("nodes").map_or(&[][..], Node::entries);
-            let named = BTreeSet::from_iter(machines.iter().filter_map(|it| it.1.yaml_of("site")));
+            let named = BTreeSet::from_iter(
+                machines
+                    .iter()
+                    .filter_map(|(_, machine)| machine.yaml_of("site")),
+            );
             if !named.is_empty() {
                 root.insert_before("nodes", &declared(named.into_iter().collect()));
             }
@@ -32,8 +36,9 @@ pub(super) fn lab(root: &mut Node) {
 pub(super) fn add_router(root: &mut Node) {
     let entries = |key| root.child(key).map_or(&[][..], Node::entries);
     let has_one = |it: &Node| it.child("networks").is_some_and(|it| it.items().len() == 1);
-    let names = Vec::from_iter(entries("networks").iter().map(|it| word(&it.0)));
-    if entries("routers").is_empty() && entries("nodes").iter().all(|it| has_one(&it.1)) {
+    let names = Vec::from_iter(entries("networks").iter().map(|(name, _)| word(name)));
+    if entries("routers").is_empty() && entries("nodes").iter().all(|(_, machine)| has_one(machine))
+    {
         let router = format!("routers: {{ wan: {{ joins: [{}] }} }}", names.join(", "));
         root.insert_before("cluster", &router);
     }
@@ -76,7 +81,10 @@ pub(super) fn role(role: &mut Node) {
 }
 
 fn has_preference(role: &Node) -> bool {
-    let mut keys = role.entries().iter().map(|it| super::letters(&it.0.text));
+    let mut keys = role
+        .entries()
+        .iter()
+        .map(|(key, _)| super::letters(&key.text));
     keys.any(|it| it == "owners" || it.starts_with("preferredowner"))
 }
 
@@ -97,7 +105,9 @@ pub(super) fn resource(resource: &mut Node, name: &Key) {
         _ => None,
     };
     let has = |key| resource.child(key).is_some();
-    if let Some((key, _)) = needed.filter(|it| !has(it.0) && !has(it.1) && !has("properties")) {
+    if let Some((key, _)) =
+        needed.filter(|(key, property)| !has(*key) && !has(*property) && !has("properties"))
+    {
         resource.insert_before("type", &format!("{key}: {}", word(name)));
     }
     let replicas = resource.child_mut("replicas").into_iter();

@@ -132,7 +132,7 @@ impl TextEdit {
 /// The changes that rewrites make. A new entry has the span of the key whose place it takes.
 impl Node {
     fn position_of(&self, key: &str) -> Option<usize> {
-        self.entries().iter().position(|it| it.0.text == key)
+        self.entries().iter().position(|(own, _)| own.text == key)
     }
 
     /// Returns the value of a key as YAML on one line.
@@ -159,9 +159,12 @@ impl Node {
         let (Some(at), Value::Map(entries)) = (self.position_of(key), &mut self.value) else {
             return false;
         };
-        let new = entries_at(new, entries[at].0.span);
-        let is_taken = |it: &Key| it.text != key && entries.iter().any(|own| own.0.text == it.text);
-        let is_free = !new.is_empty() && !new.iter().any(|it| is_taken(&it.0));
+        let (old, _) = &entries[at];
+        let new = entries_at(new, old.span);
+        let is_taken = |added: &Key| {
+            added.text != key && entries.iter().any(|(own, _)| own.text == added.text)
+        };
+        let is_free = !new.is_empty() && !new.iter().any(|(key, _)| is_taken(key));
         if is_free {
             entries.splice(at..=at, new);
         }
@@ -170,14 +173,15 @@ impl Node {
 
     fn insert_before(&mut self, key: &str, new: &str) {
         if let (Some(at), Value::Map(entries)) = (self.position_of(key), &mut self.value) {
-            let new = entries_at(new, entries[at].0.span);
+            let (old, _) = &entries[at];
+            let new = entries_at(new, old.span);
             entries.splice(at..at, new);
         }
     }
 
     fn remove(&mut self, key: &str) {
         if let Value::Map(entries) = &mut self.value {
-            entries.retain(|it| it.0.text != key);
+            entries.retain(|(own, _)| own.text != key);
         }
     }
 }

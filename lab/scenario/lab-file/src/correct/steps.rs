@@ -23,7 +23,7 @@ impl Names<'_> {
     fn is_role(&self, name: &str) -> bool {
         self.roles
             .iter()
-            .any(|it| it.0.text.eq_ignore_ascii_case(name))
+            .any(|(role, _)| role.text.eq_ignore_ascii_case(name))
     }
 }
 
@@ -90,7 +90,7 @@ fn ends_the_only_fault(step: &Node, names: &Names<'_>) -> bool {
         Some(_) => target(other) == target(step),
         None => {
             let mut keys = other.entries().iter();
-            keys.all(|it| ["run", "expect", "name"].contains(&it.0.text.as_str()))
+            keys.all(|(key, _)| ["run", "expect", "name"].contains(&key.text.as_str()))
         }
     };
     let all = names.root.child("scenario").map_or(&[][..], Node::items);
@@ -135,7 +135,7 @@ fn is_action(fault: &Node) -> bool {
     (verb(word, Actions::forms()).is_some() || action_for(word).is_some())
         && verb(word, NodeFaults::forms()).is_none()
         && !["start", "fail"].contains(&word)
-        && fault.entries().iter().all(|it| is_own(&it.0))
+        && fault.entries().iter().all(|(key, _)| is_own(key))
 }
 
 fn action_for(word: &str) -> Option<&'static str> {

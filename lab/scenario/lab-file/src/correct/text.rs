@@ -42,12 +42,12 @@ fn compare_entries(
     // The end of the last entry that stays.
     let mut kept_until = None;
     for (at, (key, value)) in before.iter().enumerate() {
-        let own = Vec::from_iter(after.iter().filter(|it| it.0.span == key.span));
+        let own = Vec::from_iter(after.iter().filter(|(own, _)| own.span == key.span));
         // An alias has the span of its anchor, and an empty value no place of its own.
         let is_alias = value.span.start < key.span.start;
         let (start, until) = (key.span.start, end(source.text(), value)?.max(key.span.end));
         match own.split_last() {
-            Some((only, [])) if only.0 == *key && only.1 == *value => {}
+            Some(((new_key, new), [])) if new_key == key && new == value => {}
             _ if is_alias => return None,
             Some(((new_key, new), added)) if new.span == value.span => {
                 for entry in added {

@@ -127,7 +127,7 @@ impl Document {
             return Vec::new();
         };
         let words: Vec<&str> = match &node.value {
-            Value::Map(entries) => entries.iter().map(|it| it.0.text.as_str()).collect(),
+            Value::Map(entries) => entries.iter().map(|(key, _)| key.text.as_str()).collect(),
             Value::List(items) => items.iter().filter_map(scalar).collect(),
             Value::Scalar { .. } => scalar(&node).into_iter().collect(),
         };
@@ -152,7 +152,7 @@ impl Document {
         let path = self.spelled(path);
         if let Some((name, above)) = path.split_last().filter(|_| self.has(&path)) {
             let parent = above.iter().fold(&mut self.root, |it, key| entry(it, key));
-            entries_with(parent, name).retain(|it| it.0.text != *name);
+            entries_with(parent, name).retain(|(key, _)| key.text != *name);
         }
     }
 }
@@ -187,7 +187,7 @@ fn find<'n>(node: &'n Node, path: &[&str]) -> Option<Cow<'n, Node>> {
     let Value::Map(entries) = &node.value else {
         return None;
     };
-    if let Some((_, child)) = entries.iter().find(|it| it.0.text == *name) {
+    if let Some((_, child)) = entries.iter().find(|(key, _)| key.text == *name) {
         return find(child, rest);
     }
     let in_range = |(key, node): &(Key, Node)| template::value_for(&key.text, node, name);
@@ -204,7 +204,10 @@ fn entries_with<'n>(node: &'n mut Node, name: &str) -> &'n mut Vec<(Key, Node)> 
                 Some((at, template::split(&key.text, node, name)?))
             };
             if let Some((at, parts)) = entries.iter().enumerate().find_map(split) {
-                entries.splice(at..=at, parts.into_iter().map(|it| (key(&it.0), it.1)));
+                entries.splice(
+                    at..=at,
+                    parts.into_iter().map(|(name, part)| (key(&name), part)),
+                );
             }
         }
         other => *other = Value::Map(Vec::new()),
@@ -218,16 +221,17 @@ fn entries_with<'n>(node: &'n mut Node, name: &str) -> &'n mut Vec<(Key, Node)> 
 /// Returns the value of a key, adding the key if it is missing.
 fn entry<'n>(node: &'n mut Node, name: &str) -> &'n mut Node {
     let entries = entries_with(node, name);
-    let at = entries.iter().position(|it| it.0.text == name);
+    let at = entries.iter().position(|(key, _)| key.text == name);
     let at = at.unwrap_or_else(|| {
         // Keep `scenario` and `roles` last: they are long.
         let is_long =
-            |it: &(Key, Node)| matches!(spelling::preferred(&it.0.text), "scenario" | "roles");
+            |(key, _): &(Key, Node)| matches!(spelling::preferred(&key.text), "scenario" | "roles");
         let at = entries.len() - usize::from(entries.last().is_some_and(is_long));
         entries.insert(at, (key(name), Node::nothing(Span::default())));
         at
     });
-    &mut entries[at].1
+    let (_, value) = &mut entries[at];
+    value
 }
 
 #[cfg(test)]

@@ -78,7 +78,8 @@ fn collect_lasting(steps: &Node, has_disturbed: &mut bool, lasting: &mut Vec<Nod
             if (is_always && !*has_disturbed) || (is_limit && !is_always && !disturbs) {
                 let mut one = one.clone();
                 if let Value::Map(entries) = &mut one.value {
-                    entries.retain(|it| !["within", "for", "once"].contains(&it.0.text.as_str()));
+                    entries
+                        .retain(|(key, _)| !["within", "for", "once"].contains(&key.text.as_str()));
                 }
                 *super::entry(&mut one, "always") = step.with_text("true");
                 lasting.push(one);

@@ -44,16 +44,20 @@ fn compare(text: &str, old: &Node, new: &Node, out: &mut Vec<Replacement>) -> Op
     let (Value::Map(before), Value::Map(after)) = (&old.value, &new.value) else {
         return None;
     };
-    let first = before.first()?.0.span.start;
+    let (first_key, _) = before.first()?;
+    let first = first_key.span.start;
     let mut next = line_start(text, first).filter(|_| !is_flow(text, old) && !after.is_empty())?;
     let indent = first - next;
-    let mut left: BTreeMap<&str, _> = before.iter().map(|it| (it.0.text.as_str(), it)).collect();
+    let mut left: BTreeMap<&str, _> = before
+        .iter()
+        .map(|entry @ (key, _)| (key.text.as_str(), entry))
+        .collect();
     for (key, node) in after {
         // If an entry has moved further down in the new mapping, it is removed from its old place
         // and written again here.
         let is_ahead = left
             .get(key.text.as_str())
-            .is_some_and(|it| it.0.span.start >= next);
+            .is_some_and(|(old, _)| old.span.start >= next);
         let Some((old_key, old_node)) = is_ahead.then(|| left.remove(key.text.as_str())).flatten()
         else {
             let line = format!("{}{}\n", " ".repeat(indent), entry(key, node, indent));
@@ -82,7 +86,9 @@ pub(crate) fn is_flow(text: &str, node: &Node) -> bool {
 /// left out here.
 pub(crate) fn end(text: &str, node: &Node) -> Option<usize> {
     match &node.value {
-        Value::Map(entries) if !is_flow(text, node) => end(text, &entries.last()?.1),
+        Value::Map(entries) if !is_flow(text, node) => {
+            entries.last().and_then(|(_, last)| end(text, last))
+        }
         Value::List(items) if !is_flow(text, node) => end(text, items.last()?),
         _ => Some(text.get(..node.span.end)?.trim_end().len()),
     }
@@ -101,7 +107,7 @@ fn entry(key: &Key, node: &Node, indent: usize) -> String {
     let line = format!("{}: {}", word(key), flow(node));
     let is_map = |it: &Node| matches!(it.value, Value::Map(_));
     let is_block = match &node.value {
-        Value::Map(entries) if entries.iter().any(|it| is_map(&it.1)) => {
+        Value::Map(entries) if entries.iter().any(|(_, value)| is_map(value)) => {
             indent == 0 || matches!(&*key.text, "groups" | "roles") || indent + line.len() > COLUMNS
         }
         Value::List(items) => items.iter().any(is_map),
@@ -118,7 +124,7 @@ fn block(node: &Node, indent: usize) -> String {
     let lines: Vec<String> = match &node.value {
         Value::Map(entries) => entries
             .iter()
-            .map(|it| entry(&it.0, &it.1, indent))
+            .map(|(key, value)| entry(key, value, indent))
             .collect(),
         Value::List(items) => items.iter().map(|it| format!("- {}", item(it))).collect(),
         Value::Scalar { .. } => vec![flow(node)],
@@ -130,8 +136,8 @@ fn block(node: &Node, indent: usize) -> String {
 /// Renders a list item; a mapping with one entry gets no braces.
 fn item(node: &Node) -> String {
     match &node.value {
-        Value::Map(entries) if entries.len() == 1 => {
-            format!("{}: {}", word(&entries[0].0), flow(&entries[0].1))
+        Value::Map(entries) if let [(key, value)] = &entries[..] => {
+            format!("{}: {}", word(key), flow(value))
         }
         _ => flow(node),
     }
@@ -152,7 +158,7 @@ pub(crate) fn flow(node: &Node) -> String {
         Value::Map(entries) => {
             let entries = entries
                 .iter()
-                .map(|it| format!("{}: {}", word(&it.0), flow(&it.1)));
+                .map(|(key, value)| format!("{}: {}", word(key), flow(value)));
             format!("{{ {} }}", entries.collect::<Vec<_>>().join(", "))
         }
     }

@@ -73,7 +73,10 @@ fn merged(mut entries: Entries, upper: Entries) -> Entries {
         };
         let place = names.into_iter().find_map(of_name).filter(|_| once);
         match place {
-            Some(place) => add(&mut entries[place].1, node),
+            Some(place) => {
+                let (_, known) = &mut entries[place];
+                add(known, node);
+            }
             None => entries.push((key, node)),
         }
     }
@@ -86,11 +89,11 @@ fn base(key: &Key) -> Option<&str> {
     ADDED_TO.contains(&word).then_some(word)
 }
 
-fn lay(entry: &mut (Key, Node), key: Key, node: Node) {
+fn lay((own_key, value): &mut (Key, Node), key: Key, node: Node) {
     let replaced = REPLACED.contains(&key.text.as_str());
-    entry.0 = key;
-    let lower = std::mem::replace(&mut entry.1, Node::nothing(node.span));
-    entry.1 = if replaced { node } else { over(lower, node) };
+    *own_key = key;
+    let lower = std::mem::replace(value, Node::nothing(node.span));
+    *value = if replaced { node } else { over(lower, node) };
 }
 
 fn add(list: &mut Node, more: Node) {

@@ -45,7 +45,7 @@ impl Lab {
 
     pub(crate) fn declares_service(&self, name: &str) -> bool {
         let mut services = self.nodes.iter().flat_map(|node| &node.services);
-        services.any(|it| it.0 == name)
+        services.any(|(service, _)| service == name)
     }
 
     /// Returns each Generic Service whose service no machine declares, with that service. The

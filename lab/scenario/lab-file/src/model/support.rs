@@ -39,7 +39,9 @@ impl Lab {
             .vbscript()
             .map(|it| ("VBScript, which Wine runs wrongly", it.position));
         let what = "a Generic Service without a command line in the nodes' `services`";
-        let services = self.modelled_services().map(|it| (what, it.0.position));
+        let services = self
+            .modelled_services()
+            .map(|(resource, _)| (what, resource.position));
         let (what, position) = drifts
             .chain(shares)
             .chain(clients)

@@ -21,7 +21,10 @@ fn take(steps: &mut [Step]) -> Vec<Expectation> {
 /// Appends the limits that stand before or beside the nested steps which end `parts`, the parts
 /// of one step.
 pub(super) fn move_to_end(parts: &mut Vec<Step>) {
-    let Some((last, before)) = parts.split_last_mut().filter(|it| it.0.kind.disturbs()) else {
+    let Some((last, before)) = parts
+        .split_last_mut()
+        .filter(|(last, _)| last.kind.disturbs())
+    else {
         return;
     };
     let mut limits = take(before);

@@ -44,9 +44,11 @@ fn link(
         }
         picked
     };
-    let between = (end(left), end(right));
+    let from = end(left);
+    let to = end(right);
     let nodes = |side: &Selector| side.fixed_nodes(selecting.lab).unwrap_or_default();
-    let (one, other) = (nodes(&between.0), nodes(&between.1));
+    let one = nodes(&from);
+    let other = nodes(&to);
     if let Some(twice) = one.iter().find(|node| other.contains(node)) {
         let message = format!("node `{twice}` is at both ends");
         decoder.sink.error(Rule::BadValue, right.span, message);
@@ -56,7 +58,7 @@ fn link(
         name: entry.name.clone(),
         position: decoder.position(entry.span),
         ways: Ways {
-            between,
+            between: (from, to),
             networks: networks.map(|it| selecting.check(it, Domain::Networks, decoder)),
             one_way: spec.one_way.as_ref().is_some_and(|at| at.value),
         },

@@ -25,17 +25,18 @@ pub(super) fn expand_rest(
 ) -> Copies<Rest> {
     let place = keys
         .iter()
-        .find_map(|key| rest.entries.iter().position(|it| it.0.text == *key));
+        .find_map(|key| rest.entries.iter().position(|(own, _)| own.text == *key));
     let Some(place) = place else {
         return vec![(rest.clone(), None)];
     };
     let (key, value) = &rest.entries[place];
     // A long list is not copied for each of its items.
     let mut blank = rest.clone();
-    blank.entries[place].1 = Node::nothing(value.span);
+    blank.entries[place] = (key.clone(), Node::nothing(value.span));
     copies(&key.text, value, cx, decoder, |name| {
         let mut copy = blank.clone();
-        copy.entries[place].1 = name;
+        let (_, value) = &mut copy.entries[place];
+        *value = name;
         copy
     })
 }

@@ -164,7 +164,11 @@ impl Place<'_> {
             let InLab::Key { key, required } = property.in_lab else {
                 continue;
             };
-            let given = entry.value.texts().find(|it| it.0 == key).map(|it| it.1);
+            let given = entry
+                .value
+                .texts()
+                .find(|(own, _)| *own == key)
+                .map(|(_, text)| text);
             if given.is_none() && !required {
                 continue;
             }

@@ -208,7 +208,7 @@ pub(super) fn check_ports(lab: &Lab, decoder: &mut Decoder<'_>) {
     let mut taken: Vec<(&Port, &str)> = Vec::new();
     for (name, position, ports) in nodes.chain(roles) {
         for port in ports.iter().filter(|it| it.host.port() != 0) {
-            let Some((_, first)) = taken.iter().find(|it| overlap(it.0, port)) else {
+            let Some((_, first)) = taken.iter().find(|(other, _)| overlap(other, port)) else {
                 taken.push((port, name));
                 continue;
             };

@@ -110,9 +110,9 @@ fn target(
         (Some(target), _) => target,
     };
     let lab = selecting.lab;
-    let found =
+    let (group, name) =
         of_role(&target.value, kind, selecting).or_else(|| named(target, selecting, decoder))?;
-    let resource = lab.group(&found.0).and_then(|it| it.resource(&found.1));
+    let resource = lab.group(&group).and_then(|it| it.resource(&name));
     if resource.and_then(|it| rank(it, kind)).is_none() {
         let (wanted, hint) = match kind {
             WorkloadKind::SmbIo => (
@@ -132,17 +132,17 @@ fn target(
                 "name such a resource, or its role",
             ),
         };
-        let message = format!("`{}/{}` is not of type {wanted}", found.0, found.1);
+        let message = format!("`{group}/{name}` is not of type {wanted}");
         let problem = Diagnostic::error(Rule::BadValue, target.span, message);
         decoder.sink.report(problem.hint(hint));
         return None;
     }
-    let disk = lab.group(&found.0).and_then(|it| it.disk_of(&found.1));
+    let disk = lab.group(&group).and_then(|it| it.disk_of(&name));
     if kind == WorkloadKind::SmbIo && disk.is_none() {
-        let message = format!("`{}/{}` is not on a disk of its role", found.0, found.1);
+        let message = format!("`{group}/{name}` is not on a disk of its role");
         decoder.sink.error(Rule::BadValue, target.span, message);
     }
-    Some(Some(found))
+    Some(Some((group, name)))
 }
 
 /// Ranks a resource as the target of a kind of client, lowest first; `None` if it cannot be one.

@@ -40,7 +40,9 @@ pub fn program_of(line: &str) -> &str {
 #[must_use]
 pub fn cut_at_arguments(step: &str) -> String {
     let value_after = |key: &&str| {
-        let rests = step.match_indices(*key).map(|it| &step[it.0 + key.len()..]);
+        let rests = step
+            .match_indices(*key)
+            .map(|(at, _)| &step[at + key.len()..]);
         rests
             .filter_map(|it| it.trim_start_matches(['"', '\'', ' ']).strip_prefix(':'))
             .next()

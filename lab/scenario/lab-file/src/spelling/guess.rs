@@ -44,7 +44,9 @@ pub(crate) fn meant<'k>(word: &str, known: &[&'k str]) -> Option<&'k str> {
 /// Finds the `known` word that is a synonym of `word`, or one typo away from it.
 pub(crate) fn surely_meant<'k>(word: &str, known: &[&'k str]) -> Option<&'k str> {
     let (typed, known) = (letters(word), known.iter().copied());
-    let mut meanings = OTHER_WORDS.iter().filter(|it| it.1.contains(&&*typed));
+    let mut meanings = OTHER_WORDS
+        .iter()
+        .filter(|(_, others)| others.contains(&&*typed));
     meanings
         .find_map(|(ours, _)| known.clone().find(|it| it == ours))
         .or_else(|| nearest_within(1, word, known))

@@ -31,7 +31,11 @@ pub(crate) fn respell_record(node: &mut Node, record: &str, keys: &[KeySpec], fo
     let has_do = forms.clone().any(|it| !it.keyword.is_empty());
     let specs = keys.iter().chain(forms.flat_map(|it| it.keys));
     let spec_of = |word: &str| {
-        let is_synonym = |spec: &KeySpec| SYNONYMS.iter().any(|it| it.0 == word && spec.is(it.1));
+        let is_synonym = |spec: &KeySpec| {
+            SYNONYMS
+                .iter()
+                .any(|(synonym, key)| *synonym == word && spec.is(key))
+        };
         specs.clone().find(|it| it.is(word) || is_synonym(it))
     };
     // Properties come first, because `Priority` takes numbers that `priority` does not.
@@ -41,7 +45,7 @@ pub(crate) fn respell_record(node: &mut Node, record: &str, keys: &[KeySpec], fo
         let others = properties(record).chain(has_do.then_some("do"));
         Vec::from_iter(others.map(str::to_owned).chain(own))
     });
-    for (key, value) in node.entries_mut().filter(|it| !it.1.is_null()) {
+    for (key, value) in node.entries_mut().filter(|(_, value)| !value.is_null()) {
         let is_numbered = matches!(
             (record, key.text.as_str()),
             ("GroupSpec", "priority") | ("NetworkSpec", "role")
@@ -76,7 +80,7 @@ fn properties(record: &str) -> impl Iterator<Item = &'static str> {
 
 /// Turns `failback: immediate` into `failback: { mode: immediate }`.
 fn expand_main_key(node: &mut Node, record: &str) {
-    if let Some((_, key)) = MAIN_KEYS.iter().find(|it| it.0 == record)
+    if let Some((_, key)) = MAIN_KEYS.iter().find(|(name, _)| *name == record)
         && node.text().is_some()
         && !node.is_null()
     {

@@ -43,18 +43,18 @@ pub(crate) const SYNONYMS: [(&str, &str); 4] = [
 
 /// Returns the internal key for a word, if `knows` accepts that key; otherwise the word itself.
 pub(crate) fn key_for<'w>(word: &'w str, mapping: &Node, knows: impl Fn(&str) -> bool) -> &'w str {
-    let mut meanings = SYNONYMS.iter().filter(|it| it.0 == word);
+    let mut meanings = SYNONYMS.iter().filter(|(synonym, _)| *synonym == word);
     // In a mapping about a replica, `role` means primary or secondary, not a group.
-    let meaning = meanings.find(|it| knows(it.1) && mapping.child("replica").is_none());
-    meaning.map_or(word, |it| it.1)
+    let meaning = meanings.find(|(_, key)| knows(key) && mapping.child("replica").is_none());
+    meaning.map_or(word, |(_, key)| key)
 }
 
 /// Returns the manual's spelling of a key.
 pub(crate) fn preferred(key: &str) -> &str {
     SYNONYMS
         .iter()
-        .find(|it| it.1 == key)
-        .map_or(key, |it| it.0)
+        .find(|(_, internal)| *internal == key)
+        .map_or(key, |(synonym, _)| synonym)
 }
 
 /// Respells all keys, and renames the cluster's `roles` and `release` to their internal keys, so
@@ -65,8 +65,12 @@ pub(crate) fn unify(root: &mut Node) {
         return;
     };
     for (key, _) in cluster.entries_mut() {
-        let is_known = |it: &&(&str, &str)| matches!(it.1, "groups" | "generation");
-        if let Some((_, known)) = SYNONYMS.iter().filter(is_known).find(|it| it.0 == key.text) {
+        let is_known = |(_, internal): &&(&str, &str)| matches!(*internal, "groups" | "generation");
+        if let Some((_, known)) = SYNONYMS
+            .iter()
+            .filter(is_known)
+            .find(|(synonym, _)| *synonym == key.text)
+        {
             (*known).clone_into(&mut key.text);
         }
     }
@@ -84,15 +88,15 @@ impl Node {
         if self.child(to).is_none()
             && let Some((key, _)) = self
                 .entries_mut()
-                .find(|it| it.0.text.eq_ignore_ascii_case(from))
+                .find(|(key, _)| key.text.eq_ignore_ascii_case(from))
         {
             to.clone_into(&mut key.text);
         }
     }
 
     pub(crate) fn child_mut(&mut self, key: &str) -> Option<&mut Self> {
-        let found = self.entries_mut().find(|it| it.0.text == key);
-        found.map(|it| &mut it.1)
+        let found = self.entries_mut().find(|(own, _)| own.text == key);
+        found.map(|(_, value)| value)
     }
 
     pub(crate) fn entries_mut(&mut self) -> impl Iterator<Item = &mut (Key, Self)> {
@@ -114,7 +118,7 @@ impl Node {
         let (Value::Map(entries), [name, rest @ ..]) = (&mut self.value, path) else {
             return false;
         };
-        if let Some((_, child)) = entries.iter_mut().find(|it| it.0.text == *name) {
+        if let Some((_, child)) = entries.iter_mut().find(|(key, _)| key.text == *name) {
             return child.add(rest, at, value);
         }
         let key = |text: &str| Key {

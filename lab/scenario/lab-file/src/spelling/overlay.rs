@@ -59,12 +59,12 @@ impl Overlay {
         let mut ranges = entries
             .iter()
             .enumerate()
-            .filter(|it| it.1.0.text.contains('['));
+            .filter(|(_, (key, _))| key.text.contains('['));
         let found = ranges.find_map(|(at, (key, node))| {
             Some((at, key.span, template::split(&key.text, node, name)?))
         });
         if let Some((at, span, parts)) = found {
-            self.copied += parts.iter().map(|it| it.1.weight()).sum::<usize>();
+            self.copied += parts.iter().map(|(_, part)| part.weight()).sum::<usize>();
             let parts = parts.into_iter().map(|(text, it)| (Key { text, span }, it));
             entries.splice(at..=at, parts);
         }
@@ -75,7 +75,10 @@ impl Overlay {
             (Owner::Node, "release") => Some("version".to_owned()),
             (_, name) => path_of(owner, name),
         };
-        let words = upper.entries().iter().filter_map(|it| other_word(&it.0));
+        let words = upper
+            .entries()
+            .iter()
+            .filter_map(|(key, _)| other_word(key));
         let paths: std::collections::BTreeSet<String> = words.collect();
         for path in &paths {
             remove(lower, if path == FAILBACK.1 { FAILBACK.0 } else { path });
@@ -86,7 +89,7 @@ impl Overlay {
             paths.contains(path) || parts.try_fold(upper, Node::child).is_some()
         };
         if let Value::Map(entries) = &mut lower.value {
-            entries.retain(|it| !other_word(&it.0).is_some_and(|path| is_set(&path)));
+            entries.retain(|(key, _)| !other_word(key).is_some_and(|path| is_set(&path)));
         }
         let (key, inner) = match owner {
             Owner::Cluster => ("groups", Owner::Group),
@@ -106,6 +109,6 @@ fn remove(node: &mut Node, path: &str) {
             remove(child, rest);
         }
     } else if let Value::Map(entries) = &mut node.value {
-        entries.retain(|it| it.0.text != path);
+        entries.retain(|(key, _)| key.text != path);
     }
 }

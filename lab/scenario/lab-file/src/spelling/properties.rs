@@ -54,13 +54,13 @@ pub(crate) fn use_keys(root: &mut Node, mut reader: Reader<'_>) {
 }
 
 fn each(named: &mut Node, mut change: impl FnMut(&mut Node)) {
-    named.entries_mut().for_each(|it| change(&mut it.1));
+    named.entries_mut().for_each(|(_, value)| change(value));
 }
 
 fn group(node: &mut Node, reader: &mut Reader<'_>) {
     let has_type = node
         .entries_mut()
-        .any(|it| it.0.text.eq_ignore_ascii_case("AutoFailbackType"));
+        .any(|(key, _)| key.text.eq_ignore_ascii_case("AutoFailbackType"));
     object(node, Owner::Group, reader);
     // AutoFailbackType 1 stands for both immediate failback and failback in a time window. It means
     // a window if the file gives hours.
@@ -147,7 +147,9 @@ fn converted(owner: Owner, name: &str, value: Node, reader: &mut Reader<'_>) -> 
         (_, Unit::Names) => return Some(value),
         (Some(text), _) => Ok(text),
         (_, Unit::Labels(labels)) => {
-            let labels = labels.iter().map(|it| format!("{} ({})", it.0, it.1));
+            let labels = labels
+                .iter()
+                .map(|(number, label)| format!("{number} ({label})"));
             Err(format!(
                 "it takes {}",
                 labels.collect::<Vec<_>>().join(", ")
@@ -233,7 +235,9 @@ pub(crate) fn property_names() -> BTreeSet<&'static str> {
 /// Returns a hint for an unknown key that is a mistyped or misplaced property.
 pub(crate) fn instead_of_property(key: &str) -> Option<String> {
     let name = nearest(key, property_names())?;
-    let (owner, _) = OWNERS.iter().find(|it| it.1.of(name).next().is_some())?;
+    let (owner, _) = OWNERS
+        .iter()
+        .find(|(_, table)| table.of(name).next().is_some())?;
     Some(if name == key {
         format!("it is a property of {owner}; write it there")
     } else {

@@ -40,7 +40,7 @@ pub(crate) fn respell_references(root: &mut Node) {
     let of = |parent: &Node, section, words: &[&str]| {
         let mut all = Spellings::default();
         let others = words.iter().chain(&made).map(|it| (*it).to_owned());
-        for name in named(parent, section).map(|it| it.0).chain(others) {
+        for name in named(parent, section).map(|(name, _)| name).chain(others) {
             all.0.entry(name.to_lowercase()).or_default().insert(name);
         }
         all
@@ -100,7 +100,7 @@ fn add_names_of_steps<'n>(node: &'n Node, names: &mut Vec<&'n str>) {
     }
     node.entries()
         .iter()
-        .for_each(|it| add_names_of_steps(&it.1, names));
+        .for_each(|(_, value)| add_names_of_steps(value, names));
 }
 
 impl Declared {
@@ -145,13 +145,13 @@ impl Spellings {
 fn respell_operators(resources: &mut Node) {
     for word in ["AND", "And", "OR", "Or"] {
         let mut names = resources.entries().iter();
-        if names.any(|it| it.0.text.split(' ').any(|it| it == word)) {
+        if names.any(|(key, _)| key.text.split(' ').any(|it| it == word)) {
             continue;
         }
         let operator = format!(" {word} ");
         for depends in resources
             .entries_mut()
-            .filter_map(|it| it.1.child_mut("depends"))
+            .filter_map(|(_, resource)| resource.child_mut("depends"))
         {
             if let Value::Scalar { text, .. } = &mut depends.value {
                 *text = text.replace(&operator, &operator.to_lowercase());

@@ -31,8 +31,9 @@ pub(crate) fn declare_witnesses(root: &mut Node, decoder: &mut Decoder<'_>) {
     // The endpoint of each path in lower case; `None` if the path is invalid.
     let mut shares: BTreeMap<String, Option<String>> = BTreeMap::new();
     let endpoints = root.child("endpoints").map_or(&[][..], Node::entries);
-    let has_accounts = endpoints.iter().any(|it| {
-        it.1.child("kind")
+    let has_accounts = endpoints.iter().any(|(_, endpoint)| {
+        endpoint
+            .child("kind")
             .is_some_and(|kind| kind.is_word("cloud-blob"))
     });
     for witness in &named {
@@ -145,7 +146,7 @@ fn declare_share(root: &mut Node, path: &Node, name: &str, decoder: &mut Decoder
     let own = [("kind", "smb-share"), ("path", share.unwrap_or_default())];
     for (key, value) in own
         .into_iter()
-        .chain(host.iter().map(|it| (it.0, it.1.as_str())))
+        .chain(host.iter().map(|(key, value)| (*key, value.as_str())))
     {
         root.add(&["endpoints", name, key], path.span, path.with_text(value));
     }
@@ -175,7 +176,7 @@ fn at_address(root: &Node, address: Ipv4Addr, decoder: &Decoder<'_>) -> Result<H
             At::<Subnet>::decode(network.child("subnet")?, &mut Decoder::new(decoder.source));
         subnet.filter(|it| it.value.contains(address))
     };
-    let found = named(root, "networks").find(|it| has_it(it.1).is_some());
+    let found = named(root, "networks").find(|(_, network)| has_it(network).is_some());
     let (network, _) = found.ok_or(format!("{address} is not in any network of the lab"))?;
     Ok(vec![("network", network), ("address", address.to_string())])
 }
@@ -189,7 +190,8 @@ fn on_machine(
     decoder: &mut Decoder<'_>,
 ) -> Result<Host, String> {
     let name = server.split('.').next().unwrap_or_default();
-    if let Some((known, _)) = named(root, "nodes").find(|it| it.0.eq_ignore_ascii_case(name)) {
+    if let Some((known, _)) = named(root, "nodes").find(|(node, _)| node.eq_ignore_ascii_case(name))
+    {
         return Ok(vec![("node", known)]);
     }
     if !is_name(name) {
@@ -199,7 +201,7 @@ fn on_machine(
         it.child("role")
             .is_none_or(|role| role.is_word("cluster-and-client"))
     };
-    let network = named(root, "networks").min_by_key(|it| !has_clients(it.1));
+    let network = named(root, "networks").min_by_key(|(_, network)| !has_clients(network));
     let (network, _) = network.ok_or(format!("there is no network for `{name}`"))?;
     if root.child("sites").is_some() {
         let message = format!("`{name}` is not among the nodes, so no site failure affects it");

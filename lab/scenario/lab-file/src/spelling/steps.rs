@@ -30,7 +30,7 @@ fn of_cmdlet<'f>(word: &str, forms: &'f [Form]) -> impl Iterator<Item = &'f Form
             && form
                 .about
                 .split_once("Windows:")
-                .is_some_and(|it| letters(it.1) == typed)
+                .is_some_and(|(_, cmdlets)| letters(cmdlets) == typed)
     })
 }
 
@@ -123,7 +123,10 @@ pub(crate) fn instead_of_cmdlet(text: &str) -> Option<String> {
     let first = text.split_whitespace().next();
     let cmdlet = first.filter(|it| it.contains('-'))?;
     step_for(cmdlet, |form| {
-        let windows = form.about.split_once("Windows:").map_or("", |it| it.1);
+        let windows = form
+            .about
+            .split_once("Windows:")
+            .map_or("", |(_, cmdlets)| cmdlets);
         let mut words = windows.split([' ', ',', '.']);
         words.any(|it| it.eq_ignore_ascii_case(cmdlet))
     })

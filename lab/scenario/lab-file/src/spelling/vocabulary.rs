@@ -17,7 +17,7 @@ impl Vocabulary {
         let known = known.filter(|it| signs(it).eq(signs(word)));
         let stands_for = |ours: &&str| {
             let mut rows = self.0.iter();
-            rows.any(|it| it.0 == *ours && it.1.contains(&typed.as_str()))
+            rows.any(|(own, others)| own == ours && others.contains(&typed.as_str()))
         };
         let same = known.clone().find(|it| letters(it) == typed);
         same.or_else(|| only(known.filter(stands_for)))

@@ -87,7 +87,9 @@ impl Plain for ErrorNumber {
         match bool::read(scalar) {
             Ok(true) => Ok(Self::Any),
             Ok(false) => Ok(Self::None),
-            Err(_) if is_number(scalar.text) => Natural::read(scalar).map(|it| Self::Exactly(it.0)),
+            Err(_) if is_number(scalar.text) => {
+                Natural::read(scalar).map(|Natural(code)| Self::Exactly(code))
+            }
             Err(_) => Err(Problem::new(
                 Rule::WrongType,
                 format!("expected {}, found `{}`", Self::what(), scalar.text),

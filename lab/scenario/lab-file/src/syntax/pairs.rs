@@ -17,7 +17,7 @@ pub(crate) struct Pairs<T> {
 
 impl<T: Decode> Decode for Pairs<T> {
     fn respell(node: &mut Node) {
-        node.entries_mut().for_each(|it| T::respell(&mut it.1));
+        node.entries_mut().for_each(|(_, value)| T::respell(value));
     }
 
     fn decode(node: &Node, decoder: &mut Decoder<'_>) -> Option<Self> {

@@ -119,7 +119,7 @@ fn keywords() -> Vec<(&'static str, &'static str)> {
         all
     });
     ALL.iter()
-        .map(|it| (it.0.as_str(), it.1.as_str()))
+        .map(|(word, help)| (word.as_str(), help.as_str()))
         .collect()
 }
 
@@ -176,9 +176,11 @@ impl Decode for TypeName {
         // Do not suggest the very name that is being rejected. That could happen for the type SQL
         // Server Agent (`AGENT`): `keywords` always lists it, but it is valid only if it is among
         // the decoder's registered types.
-        let usable = keywords().into_iter().filter(|it| it.0 != keyword(&name));
+        let usable = keywords()
+            .into_iter()
+            .filter(|(word, _)| *word != keyword(&name));
         let allowed: Vec<_> = usable.chain(own).collect();
-        let known = Vec::from_iter(allowed.iter().rev().map(|it| it.0).chain(LATER));
+        let known = Vec::from_iter(allowed.iter().rev().map(|(word, _)| *word).chain(LATER));
         let word = VALUES
             .find(&name, &known)
             .or_else(|| by_initials(&name, &known));

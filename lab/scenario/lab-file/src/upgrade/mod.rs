@@ -52,7 +52,7 @@ enum Edit {
 pub(crate) fn upgrade(source: &Source, root: &mut Node) -> Option<Upgrade> {
     let number = other_version(root)?;
     // The edits depend on what the words mean, which only resolving tells.
-    let mut trial = Trial::of(source, root)?;
+    let mut trial = OldLab::of(source, root)?;
     let from = trial.file.lab.as_ref()?.value.0;
     if !(1..SCHEMA_VERSION).contains(&from) {
         return None;
@@ -67,7 +67,7 @@ pub(crate) fn upgrade(source: &Source, root: &mut Node) -> Option<Upgrade> {
         let mut plain = root.clone();
         tree::apply(&zeros, &mut plain);
         // The zeros were kept in a file that is valid only with them.
-        if let Some(other) = Trial::of(source, &plain).filter(|it| it.errors <= trial.errors) {
+        if let Some(other) = OldLab::of(source, &plain).filter(|it| it.errors <= trial.errors) {
             trial = other;
             edits.extend(zeros);
         }
@@ -89,14 +89,14 @@ fn other_version(root: &Node) -> Option<&Node> {
 }
 
 /// An old file, resolved as if it were one of today.
-struct Trial {
+struct OldLab {
     file: LabFile,
     lab: crate::model::Lab,
     errors: usize,
     padded_ranges: Vec<Span>,
 }
 
-impl Trial {
+impl OldLab {
     fn of(source: &Source, root: &Node) -> Option<Self> {
         let mut decoder = Decoder::new(source);
         let file = decode(root, &mut decoder)?;
@@ -122,8 +122,9 @@ pub(crate) fn upgraded_text<'t>(text: &'t str, root: &Node) -> Cow<'t, str> {
     let checked = crate::check("the lab", text.as_bytes());
     match checked.fixes().pop().filter(|_| checked.is_good()) {
         Some(Fix { text: Ok(it), .. }) => Cow::Owned(it),
-        Some(_) => crate::parse_whole(text)
-            .map_or(Cow::Borrowed(text), |it| crate::write::yaml(&it.1).into()),
+        Some(_) => crate::parse_whole(text).map_or(Cow::Borrowed(text), |(_, root)| {
+            crate::write::yaml(&root).into()
+        }),
         None => Cow::Borrowed(text),
     }
 }
@@ -175,7 +176,7 @@ impl Checked {
     #[must_use]
     pub fn own_old_version(&self) -> Option<u32> {
         let Upgrade { from, edits, .. } = self.upgrade.as_ref()?;
-        matches!(edits.first()?.1, Edit::Replace(_)).then_some(*from)
+        matches!(edits.first()?, (_, Edit::Replace(_))).then_some(*from)
     }
 
     /// Returns the files that an upgrade changes. The one that includes the others is the last.
@@ -184,8 +185,9 @@ impl Checked {
         let all = self.upgrade.iter().flat_map(|it| &it.edits);
         let variable = self.upgrade.as_ref().and_then(|it| it.deciding_variable);
         let fix = |(name, range): (&str, std::ops::Range<usize>)| {
-            let mut edits = Vec::from_iter(all.clone().filter(|it| range.contains(&it.0.start)));
-            edits.sort_by_key(|it| it.0.start);
+            let mut edits =
+                Vec::from_iter(all.clone().filter(|(span, _)| range.contains(&span.start)));
+            edits.sort_by_key(|(span, _)| span.start);
             (!edits.is_empty()).then(|| Fix {
                 file: name.to_owned(),
                 changes: edits.iter().map(|it| self.describe(it)).collect(),

@@ -7,7 +7,7 @@ use base::{
     Generation, GroupState, InterfaceState, NetworkState, NodeStanding, NodeState, ResourceState,
 };
 
-use super::{Edit, Trial};
+use super::{Edit, OldLab};
 use crate::model::{
     Action, Claim, ClusterState, CopyState, Ending, Expectation, FaultKind, GuestState, Lab, Mode,
     NodeClaim, NodeFault, Operation, PoolState, ReplicaRole, ReplicaState, ResourceClaim, StepKind,
@@ -55,7 +55,7 @@ pub(super) fn without_zeros(version: u32, root: &Node, ranges: &[Span]) -> Vec<(
         let keys = node
             .entries()
             .iter()
-            .map(|it| (it.0.span, it.0.text.as_str()));
+            .map(|(key, _)| (key.span, key.text.as_str()));
         for (span, word) in keys.chain(node.text().map(|it| (node.span, it))) {
             if let Some(plain) =
                 template::without_zeros(word).filter(|_| ranges.contains(&span.start))
@@ -72,9 +72,9 @@ pub(super) fn of_lab(
     version: u32,
     source: &Source,
     root: &Node,
-    trial: &Trial,
+    trial: &OldLab,
 ) -> Vec<(Span, Edit)> {
-    let (Trial { file, lab, .. }, mut edits) = (trial, Edits::of(source, root));
+    let (OldLab { file, lab, .. }, mut edits) = (trial, Edits::of(source, root));
     edits.check_before_nested_steps(root);
     if version < 5 {
         if file.times.as_ref().is_none_or(|it| it.boot.is_none()) {
@@ -121,7 +121,11 @@ impl<'t> Edits<'t> {
             if !node.entries().is_empty() {
                 mappings.insert(node.span.start, node);
             }
-            values.extend(node.entries().iter().map(|it| (it.0.span.start, &it.1)));
+            values.extend(
+                node.entries()
+                    .iter()
+                    .map(|(key, value)| (key.span.start, value)),
+            );
             steps.extend(node.child("fault").map(|it| (it.span.start, node)));
         });
         Self {
@@ -175,7 +179,7 @@ impl<'t> Edits<'t> {
             .filter_map(|it| root.child(it));
         for scenario in scenarios {
             scenario.walk(&mut |step| {
-                let mut keys = step.entries().iter().map(|it| &it.0);
+                let mut keys = step.entries().iter().map(|(key, _)| key);
                 let steps = keys.find(|it| NESTED.contains(&it.text.as_str()));
                 if let Some((steps, expect)) = steps.zip(keys.find(|it| it.text == "expect")) {
                     self.push(
@@ -253,7 +257,11 @@ impl<'t> Edits<'t> {
 
     /// 0xFFFFFFFF left a property at its default.
     fn drop_ignored_values(&mut self, node: &Node) {
-        for (key, value) in node.entries().iter().filter(|it| it.0.text != "properties") {
+        for (key, value) in node
+            .entries()
+            .iter()
+            .filter(|(key, _)| key.text != "properties")
+        {
             match spelling::sets_none(&key.text, value) {
                 true => self.push(node, Edit::Remove(key.span)),
                 false => self.drop_ignored_values(value),
@@ -275,7 +283,7 @@ impl<'t> Edits<'t> {
                 StepKind::Fault(fault) => {
                     let own = self.find(&self.mappings, fault.position);
                     let mut keys = own.iter().flat_map(|it| it.entries());
-                    if let Some((own, (key, _))) = own.zip(keys.find(|it| it.0.text == "for"))
+                    if let Some((own, (key, _))) = own.zip(keys.find(|(key, _)| key.text == "for"))
                         && is_over_at_once(&fault.kind)
                     {
                         self.push(own, Edit::Remove(key.span));
@@ -317,7 +325,7 @@ impl<'t> Edits<'t> {
         ];
         let omitted = timeouts
             .iter()
-            .filter(|it| !self.source.text().contains(it.0));
+            .filter(|(name, _)| !self.source.text().contains(name));
         let sets = Vec::from_iter(
             omitted.map(|(name, value)| format!("{{ do: set, property: {name}, value: {value} }}")),
         );

@@ -42,7 +42,7 @@ fn edited_text(
     // From the end, so that an entry which moves has the changes within it.
     let mut pending = BTreeMap::<usize, Vec<Replacement>>::new();
     let mut backwards = edits.to_vec();
-    backwards.sort_by_key(|it| Reverse(it.0.start));
+    backwards.sort_by_key(|(span, _)| Reverse(span.start));
     for (span, edit) in backwards {
         let new = match edit {
             Edit::Replace(new) if span.start == span.end => {
@@ -54,8 +54,8 @@ fn edited_text(
                 Mapping::of(node, source)?.change(edit, newline, &mut pending)?
             }
         };
-        for it in new {
-            pending.entry(it.0.start).or_default().push(it);
+        for (range, text) in new {
+            pending.entry(range.start).or_default().push((range, text));
         }
     }
     part(text, range, pending.into_values().flatten())
@@ -95,7 +95,9 @@ impl<'t> Mapping<'t> {
         let (Value::Map(entries), text, span) = (&node.value, source.text(), node.span) else {
             return None;
         };
-        let first = entries.first().map_or(span.start, |it| it.0.span.start);
+        let first = entries
+            .first()
+            .map_or(span.start, |(key, _)| key.span.start);
         let before = text.get(source.line_span(first).start..first)?;
         let style = match source.slice(span).starts_with('{') {
             true => Style::Braces,
@@ -105,7 +107,7 @@ impl<'t> Mapping<'t> {
         let limits = entries
             .iter()
             .skip(1)
-            .map(|it| it.0.span.start)
+            .map(|(key, _)| key.span.start)
             .chain([span.end]);
         let entry = |((key, value), limit): (&(Key, Node), usize)| {
             let all = text.get(key.span.start..limit)?;
@@ -138,8 +140,8 @@ impl<'t> Mapping<'t> {
         newline: &str,
         pending: &mut BTreeMap<usize, Vec<Replacement>>,
     ) -> Option<Vec<Replacement>> {
-        let index = |key| self.entries.iter().position(|it| it.0 == key);
-        let range = |at: usize| Some(self.entries.get(at)?.1.clone());
+        let index = |key| self.entries.iter().position(|(own, _)| *own == key);
+        let range = |at: usize| self.entries.get(at).map(|(_, range)| range.clone());
         Some(match *edit {
             Edit::Swap { steps, expect } => {
                 // A comment above a later key goes with it.
@@ -153,7 +155,11 @@ impl<'t> Mapping<'t> {
                 let (steps, expect) = (with_comment(index(steps)?)?, with_comment(index(expect)?)?);
                 let mut take = |it: &Range<usize>| {
                     let within = pending.extract_if(it.start..=it.end, |_, _| true);
-                    part(self.text, it.clone(), within.flat_map(|it| it.1))
+                    part(
+                        self.text,
+                        it.clone(),
+                        within.flat_map(|(_, replacements)| replacements),
+                    )
                 };
                 let (first, second) = (take(&expect)?, take(&steps)?);
                 vec![(steps, first), (expect, second)]
@@ -175,12 +181,13 @@ impl<'t> Mapping<'t> {
             }
             Edit::Add(key, ref value) => {
                 // Behind the entries of one line with which it begins, such as the name of a lab.
-                let is_short = |it: &&(Span, Range<usize>)| !self.text[it.1.clone()].contains('\n');
+                let is_short =
+                    |(_, range): &&(Span, Range<usize>)| !self.text[range.clone()].contains('\n');
                 let last = match self.style {
                     Style::Block(_) => self.entries.iter().take_while(is_short).last(),
                     _ => None,
                 };
-                let end = last.or(self.entries.last()).map(|it| it.1.end);
+                let end = last.or(self.entries.last()).map(|(_, range)| range.end);
                 let (start, entry) = (self.span.start, format!("{key}: {value}"));
                 let insert = |at: usize, text: String| (at..at, text);
                 match (self.style, end) {
@@ -218,14 +225,16 @@ fn last_line(text: &str) -> usize {
 fn is_same(one: &Node, other: &Node) -> bool {
     fn sorted(entries: &[(Key, Node)]) -> Vec<&(Key, Node)> {
         let mut all = Vec::from_iter(entries);
-        all.sort_by_key(|it| &it.0.text);
+        all.sort_by_key(|(key, _)| &key.text);
         all
     }
     match (&one.value, &other.value) {
         (Value::Map(one), Value::Map(other)) => {
             let mut pairs = sorted(one).into_iter().zip(sorted(other));
             one.len() == other.len()
-                && pairs.all(|(a, b)| a.0.text == b.0.text && is_same(&a.1, &b.1))
+                && pairs.all(|((key, value), (other_key, other))| {
+                    key.text == other_key.text && is_same(value, other)
+                })
         }
         (Value::List(one), Value::List(other)) => {
             one.len() == other.len() && one.iter().zip(other).all(|(a, b)| is_same(a, b))

@@ -46,7 +46,7 @@ fn visit(node: &mut Node, edits: &Edits<'_>) {
 }
 
 fn change(entries: &mut Vec<(Key, Node)>, edit: &Edit, span: Span) {
-    let index = |span| entries.iter().position(|it| it.0.span == span);
+    let index = |span| entries.iter().position(|(key, _)| key.span == span);
     match *edit {
         Edit::Swap { steps, expect } => {
             let Some((first, second)) = index(steps).zip(index(expect)) else {
@@ -54,13 +54,13 @@ fn change(entries: &mut Vec<(Key, Node)>, edit: &Edit, span: Span) {
             };
             entries.swap(first, second);
             // The order of the two is read from their spans.
-            let list = &mut entries[first].1;
+            let (_, list) = &mut entries[first];
             if !matches!(list.value, Value::List(_)) {
                 list.value = Value::List(vec![list.clone()]);
             }
             list.span = steps;
         }
-        Edit::Remove(key) => entries.retain(|it| it.0.span != key),
+        Edit::Remove(key) => entries.retain(|(own, _)| own.span != key),
         Edit::Add(text, ref new) => {
             let end = Span {
                 start: span.start,
@@ -68,7 +68,7 @@ fn change(entries: &mut Vec<(Key, Node)>, edit: &Edit, span: Span) {
             };
             let new = parsed_at(new, end);
             // An included file may have the key already.
-            match entries.iter_mut().find(|it| it.0.text == text) {
+            match entries.iter_mut().find(|(key, _)| key.text == text) {
                 Some((_, old)) => *old = crate::include::over(old.clone(), new),
                 None => entries.push((
                     Key {

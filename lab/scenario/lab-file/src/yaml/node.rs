@@ -44,7 +44,10 @@ impl Node {
         let Value::Map(entries) = &self.value else {
             return None;
         };
-        entries.iter().find(|it| it.0.text == key).map(|it| &it.1)
+        entries
+            .iter()
+            .find(|(own, _)| own.text == key)
+            .map(|(_, value)| value)
     }
 
     /// Returns the entries of a mapping; none of another value.
@@ -66,7 +69,11 @@ impl Node {
     /// Visits this node and all below it. The parser bounds the recursion depth.
     pub(crate) fn walk<'n>(&'n self, visit: &mut impl FnMut(&'n Self)) {
         visit(self);
-        let below = self.entries().iter().map(|it| &it.1).chain(self.items());
+        let below = self
+            .entries()
+            .iter()
+            .map(|(_, value)| value)
+            .chain(self.items());
         below.for_each(|it| it.walk(visit));
     }
 

@@ -47,13 +47,13 @@ impl<'a> Role<'a> {
     pub(super) fn targets(&self) -> impl Iterator<Item = &'a String> {
         self.others
             .iter()
-            .filter(|it| it.1.is_none())
-            .map(|it| it.0)
+            .filter(|(_, obstacle)| obstacle.is_none())
+            .map(|(node, _)| *node)
     }
 
     /// Returns whether a drain of its owner finds another node for it.
     pub(super) fn can_be_drained(&self) -> bool {
-        let mut obstacles = self.others.iter().map(|it| it.1.as_ref());
+        let mut obstacles = self.others.iter().map(|(_, obstacle)| obstacle.as_ref());
         obstacles
             .any(|it| it.is_none_or(|it| it.drain == Drain::Succeeds && !self.moves_before_drain()))
     }
@@ -61,7 +61,7 @@ impl<'a> Role<'a> {
     /// Returns whether it cannot be left to a drain: SQL Server has to fail an availability group
     /// over itself, and the cluster does not check subnets when it chooses a node.
     pub(super) fn moves_before_drain(&self) -> bool {
-        let mut obstacles = self.others.iter().flat_map(|it| &it.1);
+        let mut obstacles = self.others.iter().flat_map(|(_, obstacle)| obstacle);
         self.is_replicated() || obstacles.any(|it| it.drain == Drain::Fails)
     }
 
