@@ -3,8 +3,6 @@
 //! The *subject file* is the user's description of a real cluster: its nodes, and the changes
 //! allowed on it.
 
-mod objects;
-
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,10 +18,11 @@ use crate::look::{Look, Program, Records, Setup};
 use crate::operation::{FaultProbe, Member, NodeAction, RemoteOperation};
 use crate::polls::{POLL_MAX, Polls};
 use crate::roles::ManualStep;
-pub(crate) use objects::NO_EVENTS;
 
 /// The timeout of a command; it is long because stopping a service waits for its groups.
 pub(crate) const ANSWER_MAX: Duration = Duration::from_secs(300);
+/// Records that no log reaches, after which there is no event.
+pub(crate) const NO_EVENTS: Records = [i64::MAX.unsigned_abs(); 2];
 /// How long a poll waits for a node that may have no power.
 const AWAY_MAX: Duration = Duration::from_millis(200);
 /// The silence after which the session with a powered-off node is replaced. SSH times out by itself
@@ -472,5 +471,50 @@ impl Cluster {
     /// Returns the deadline of a request that was sent at the time `sent`.
     fn limit(&self, sent: Timestamp) -> Timestamp {
         self.deadline.unwrap_or(sent + ANSWER_MAX)
+    }
+
+    /// Polls the speaker.
+    pub(crate) fn roles(&mut self) -> Result<Look, Error> {
+        let alias = self.speaker.clone().ok_or_else(no_member)?;
+        let mut looks = self.roles_of(vec![alias], false).into_values();
+        looks.next().ok_or_else(no_member)?
+    }
+
+    /// Asks one member for the cluster's configuration.
+    pub(crate) fn setup_of(&mut self, alias: &str) -> Result<Setup, Error> {
+        let answer = Error::check(self.ask(alias, Request::Setup, POLL_MAX)?)?;
+        let setup = dialect::of(&self.file).setup(&answer);
+        setup.map_err(Error::Hindered)
+    }
+
+    /// Polls any member, and outlasts a short loss of contact.
+    pub(crate) fn roles_of_any(&mut self) -> Result<Look, Error> {
+        let end = self.clock.now() + POLL_MAX;
+        loop {
+            match self.roles() {
+                Err(_) if self.clock.now() < end => self.clock.sleep(QUICK_MAX),
+                look => return look,
+            }
+            self.look_past_silent_nodes();
+        }
+    }
+
+    /// Polls several members at once.
+    pub(crate) fn roles_of(&mut self, nodes: Vec<String>, with_storage: bool) -> Looks {
+        let holder = self.own_lock().map(str::to_owned);
+        let request = Request::Roles {
+            after: NO_EVENTS,
+            with_storage,
+            holder: holder.as_deref(),
+        };
+        let answers = self.ask_each(nodes, request, POLL_MAX);
+        let read = |answer: Result<_, Error>| {
+            let look = Some(self.read_look(answer?)?).filter(|it| it.member().is_some());
+            look.ok_or_else(no_member)
+        };
+        answers
+            .into_iter()
+            .map(|(alias, it)| (alias, read(it)))
+            .collect()
     }
 }

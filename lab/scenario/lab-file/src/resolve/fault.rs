@@ -1,8 +1,6 @@
 //! Resolves faults. Each fault has exactly one target, such as a node, a network or a LUN, and an
 //! effect that applies to that target.
 
-mod sides;
-mod site;
 mod words;
 
 use base::restype::{ResourceKind as Kind, Runner};
@@ -11,12 +9,15 @@ use super::scenario::resource;
 use super::selector::{Domain, Selecting};
 use crate::diagnostic::Diagnostic;
 use crate::model::{
-    Array, ArrayFault, CacheLoss, CallFault, Fault, FaultKind, Lab, LunFault, NodeFault, PathEnds,
-    ProductFault, Resource, ResourceFault, ResourceKind, Selector, UpDown, Witness,
+    Array, ArrayFault, CacheLoss, CallFault, Fault, FaultKind, Lab, LunFault, NodeFault, Partition,
+    PartitionShape, PathEnds, ProductFault, Resource, ResourceFault, ResourceKind, Selector, Sides,
+    UpDown, Ways, Witness,
 };
 use crate::rule::Rule;
+use crate::source::Span;
 use crate::syntax::{
-    At, Decoder, DirectoryKeyword, FaultSpec, PathSpec, ResourceName, Text, WitnessFrom,
+    At, Decoder, DirectoryKeyword, FaultSpec, Name, OneOrMany, PartitionSpec, PathSpec,
+    ResourceName, SelectorSpec, Text, WitnessFrom,
 };
 pub(crate) use words::{
     ArrayFaults, DatabaseFaults, DnsFaults, DomainFaults, LunFaults, NetbiosFaults, NodeFaults,
@@ -134,7 +135,7 @@ fn kind(spec: &FaultSpec, cx: &Selecting<'_>, decoder: &mut Decoder<'_>) -> Opti
         return Some(FaultKind::Node { nodes, fault });
     }
     if let Some(sites) = &spec.site {
-        let nodes = site::machines(sites, cx, decoder);
+        let nodes = machines_of_sites(sites, cx, decoder);
         let fault = NodeFaults::read(happens, cx, decoder)?;
         return Some(FaultKind::Node {
             nodes: nodes?,
@@ -160,7 +161,7 @@ fn kind(spec: &FaultSpec, cx: &Selecting<'_>, decoder: &mut Decoder<'_>) -> Opti
         });
     }
     if let Some(ends) = &spec.link {
-        let ways = sides::ways(ends, spec, cx, decoder)?;
+        let ways = ways(ends, spec, cx, decoder)?;
         return Some(match WayFaults::read(happens, cx, decoder)? {
             OnTheWay::Turned(to) => FaultKind::Link { ways, to },
             OnTheWay::Impaired(impairment) => FaultKind::ImpairLink { ways, impairment },
@@ -171,7 +172,7 @@ fn kind(spec: &FaultSpec, cx: &Selecting<'_>, decoder: &mut Decoder<'_>) -> Opti
             let message = format!("a partition takes no `{}`", key.text);
             decoder.sink.error(Rule::BadFault, key.span, message);
         }
-        return sides::partition(partition, cx, decoder).map(FaultKind::Partition);
+        return resolve_partition(partition, cx, decoder).map(FaultKind::Partition);
     }
     if let Some(name) = &spec.resource {
         let name = &name.read(decoder)?;
@@ -395,4 +396,138 @@ fn network_names(lab: &Lab) -> Vec<&str> {
     });
     let cluster = (!lab.cluster.addresses.is_empty()).then_some(lab.cluster.name.as_str());
     cluster.into_iter().chain(names).collect()
+}
+
+/// Selects the sites with all that is there.
+fn machines_of_sites(
+    sites: &OneOrMany<At<Name>>,
+    cx: &Selecting<'_>,
+    decoder: &mut Decoder<'_>,
+) -> Option<Selector> {
+    for site in &sites.items {
+        let selector = Selector::Site(site.value.0.clone());
+        cx.check_selector(&selector, site.span, Domain::Nodes, decoder);
+    }
+    if sites.items.is_empty() {
+        decoder
+            .sink
+            .error(Rule::BadFault, sites.span, "name at least one site");
+        return None;
+    }
+    let names = sites.items.iter().map(|site| site.value.0.clone());
+    Some(Selector::WholeSites(names.collect()))
+}
+
+const APART_HINT: &str = "put each node on one side at most; a node on no side reaches all sides";
+
+/// Resolves the two ends of a link, with its networks and direction.
+fn ways(
+    ends: &[SelectorSpec],
+    spec: &FaultSpec,
+    cx: &Selecting<'_>,
+    decoder: &mut Decoder<'_>,
+) -> Option<Ways> {
+    let [left, right] = ends else {
+        let problem = Diagnostic::error(Rule::BadFault, spec.span, "a link needs exactly two ends");
+        decoder.sink.report(problem.hint("write `link: [n1, n2]`"));
+        return None;
+    };
+    let span = right.span;
+    let left = cx.check(left, Domain::Nodes, decoder);
+    let right = cx.check(right, Domain::Nodes, decoder);
+    check_apart(&[&left, &right], span, cx, decoder);
+    Some(Ways {
+        between: (left, right),
+        networks: networks(spec.networks.as_ref(), cx, decoder),
+        one_way: spec.one_way.as_ref().is_some_and(|at| at.value),
+    })
+}
+
+fn resolve_partition(
+    spec: &PartitionSpec,
+    cx: &Selecting<'_>,
+    decoder: &mut Decoder<'_>,
+) -> Option<Partition> {
+    let networks = networks(spec.networks.as_ref(), cx, decoder);
+    let sides = match (&spec.between, &spec.shape) {
+        (Some(sets), None) => between(sets, spec.span, cx, decoder),
+        (None, Some(shape)) => self::shape(shape, cx, decoder),
+        (given, _) => {
+            if given.is_some() || !spec.broken {
+                let message = "a partition needs either `between` or `shape`";
+                decoder.sink.error(Rule::BadFault, spec.span, message);
+            }
+            return None;
+        }
+    };
+    Some(Partition { sides, networks })
+}
+
+fn networks(
+    spec: Option<&SelectorSpec<true>>,
+    cx: &Selecting<'_>,
+    decoder: &mut Decoder<'_>,
+) -> Option<Selector> {
+    spec.map(|spec| cx.check(spec, Domain::Networks, decoder))
+}
+
+fn shape(shape: &At<PartitionShape>, cx: &Selecting<'_>, decoder: &mut Decoder<'_>) -> Sides {
+    let least = shape.value.members_min();
+    let members = cx.lab.cluster.members.len();
+    if members < least {
+        let message =
+            format!("this shape needs at least {least} members, but the cluster has {members}");
+        decoder.sink.error(Rule::BadFault, shape.span, message);
+    }
+    Sides::Drawn(shape.value)
+}
+
+fn between(
+    sets: &[SelectorSpec],
+    span: Span,
+    cx: &Selecting<'_>,
+    decoder: &mut Decoder<'_>,
+) -> Sides {
+    if sets.len() < 2 {
+        let message = "a partition needs at least two sides";
+        decoder.sink.error(Rule::BadFault, span, message);
+    }
+    let sets = sets.iter();
+    let between: Vec<Selector> = sets
+        .map(|set| cx.check(set, Domain::Nodes, decoder))
+        .collect();
+    check_apart(&between.iter().collect::<Vec<_>>(), span, cx, decoder);
+    Sides::Between(between)
+}
+
+/// Reports an error if two sides are certain to have a node in common, as far as that can be
+/// determined without running the lab.
+fn check_apart(sides: &[&Selector], span: Span, cx: &Selecting<'_>, decoder: &mut Decoder<'_>) {
+    let lab = cx.lab;
+    let mut named: Vec<&str> = Vec::new();
+    let mut drawn = 0;
+    let mut refuse = |message: String| {
+        let problem = Diagnostic::error(Rule::BadFault, span, message);
+        decoder.sink.report(problem.hint(APART_HINT));
+    };
+    for side in sides {
+        let picks = |node: &&crate::model::Node| {
+            side.surely_picks(&node.name, node.site.as_deref(), lab.kind_of(node))
+        };
+        let here = lab.nodes.iter().filter(picks);
+        let here: Vec<&str> = here.map(|node| node.name.as_str()).collect();
+        if let Some(twice) = here.iter().find(|node| named.contains(node)) {
+            return refuse(format!("node `{twice}` is on two sides"));
+        }
+        drawn += side.drawn_count().saturating_sub(here.len());
+        named.extend(here);
+    }
+    let members = lab.cluster.members.iter();
+    let left = members.filter(|it| !named.contains(&it.as_str())).count();
+    if drawn > left {
+        refuse(format!(
+            "the sides have a node in common: {drawn} must be picked from the {left} members that \
+             no side names"
+        ));
+    }
 }
