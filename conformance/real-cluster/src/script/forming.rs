@@ -36,7 +36,7 @@ impl Script {
         let lower = lower.map(|it| self.member(it)).transpose()?;
         let lower = lower.and_then(|it| self.survey.look.nodes.iter().find(|n| n.name == it.name));
         let values = [
-            ("LowerQuorumPriorityNodeID", lower.map(|it| it.id.into())),
+            ("LowerQuorumPriorityNodeID", lower.map(|it| it.id)),
             (
                 "ClusterEnforcedAntiAffinity",
                 cluster.enforced_anti_affinity.then_some(1),

@@ -159,14 +159,14 @@ fn check_expansion(span: Span, node: &Node, range: &Range<'_>, decoder: &mut Dec
 /// Returns a lower bound on the number of values that the ranges inside `node` will add, so that an
 /// oversized expansion is refused before it is allocated.
 fn nested_values(node: &Node) -> usize {
-    let Value::Map(entries) = &node.value else {
-        return 0;
-    };
     let values = |(key, node): &(Key, Node)| match parse_range(&key.text) {
         Ok(Some(range)) => node.weight().saturating_mul(range.width()),
         _ => nested_values(node),
     };
-    entries.iter().map(values).fold(0, usize::saturating_add)
+    node.entries()
+        .iter()
+        .map(values)
+        .fold(0, usize::saturating_add)
 }
 
 #[derive(Clone, Copy)]

@@ -22,12 +22,12 @@ pub type Overrides = BTreeMap<String, String>;
 /// defaults.
 pub(crate) fn override_defaults(root: &mut Node, overrides: &Overrides, sink: &mut Sink) {
     for (name, value) in overrides {
-        let variable = entry(root, "vars").and_then(|it| entry(it, name));
+        let variable = root.child_mut("vars").and_then(|it| it.child_mut(name));
         let Some(variable) = variable else {
             sink.report(undeclared(root, name));
             continue;
         };
-        if let Some(default) = entry(variable, "default") {
+        if let Some(default) = variable.child_mut("default") {
             let (text, quoted) = (value.clone(), true);
             default.value = Value::Scalar { text, quoted };
         }
@@ -38,23 +38,15 @@ pub(crate) fn override_defaults(root: &mut Node, overrides: &Overrides, sink: &m
 pub(crate) fn blame_overrides(root: &mut Node, overrides: &Overrides, found: &mut [Diagnostic]) {
     for name in overrides.keys() {
         let mut path = ["vars", name, "default"].into_iter();
-        let span = path.try_fold(&mut *root, entry).map(|it| it.span);
+        let span = path.try_fold(&mut *root, Node::child_mut).map(|it| it.span);
         for problem in found.iter_mut().filter(|it| Some(it.span) == span) {
             problem.hint = Some(format!("the value comes from `--var {name}=…`"));
         }
     }
 }
 
-fn entry<'n>(map: &'n mut Node, name: &str) -> Option<&'n mut Node> {
-    let Value::Map(entries) = &mut map.value else {
-        return None;
-    };
-    let found = entries.iter_mut().find(|(key, _)| key.text == name);
-    found.map(|(_, node)| node)
-}
-
 fn undeclared(root: &mut Node, name: &str) -> Diagnostic {
-    let section = entry(root, "vars");
+    let section = root.child_mut("vars");
     let span = section.as_ref().map(|it| it.span).unwrap_or_default();
     let names: Vec<&str> = match section.map(|it| &it.value) {
         Some(Value::Map(entries)) => entries.iter().map(|(key, _)| key.text.as_str()).collect(),
@@ -90,10 +82,7 @@ pub(crate) fn fill_aside(lab: &Node, mut node: Node, decoder: &mut Decoder<'_>) 
 
 /// Returns the declared variables by name; the value is `None` if it is invalid.
 fn declared(root: &Node, decoder: &mut Decoder<'_>) -> BTreeMap<String, Option<String>> {
-    let Value::Map(entries) = &root.value else {
-        return BTreeMap::new();
-    };
-    let Some((_, node)) = entries.iter().find(|(key, _)| key.text == "vars") else {
+    let Some(node) = root.child("vars") else {
         return BTreeMap::new();
     };
     refuse_nested(node, decoder);

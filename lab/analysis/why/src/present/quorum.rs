@@ -4,8 +4,8 @@
 //! missing, so it is inferred:
 //!
 //! - A node *waits* if it has lost quorum or started its service, and has not been a member since.
-//! - The cluster is down if a node waits, and no other node shows a sign of running. The *survivors*
-//!   are then the nodes that still wait, and all others are absent.
+//! - The cluster is down if a node waits, and no other node shows a sign of running. The
+//!   *survivors* are then the nodes that still wait, and all others are absent.
 //! - Otherwise the cluster runs, and the last view (list of members) tells who is absent.
 
 use std::cmp::Reverse;

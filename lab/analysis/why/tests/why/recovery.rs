@@ -81,7 +81,8 @@ const TICKETS: &[(u8, &[(&str, StepOutcome)])] = &[
     (12, &[("Start-ClusterNode -Name 'n1'; Start-ClusterNode -Name 'n2'; Start-ClusterNode -Name \
      'n3'",
         StepOutcome::Worked),
-        ("Stop-ClusterNode -Name 'n3'; Start-ClusterNode -Name 'n3' -ForceQuorum", StepOutcome::Worked)]),
+        ("Stop-ClusterNode -Name 'n3'; Start-ClusterNode -Name 'n3' -ForceQuorum",
+            StepOutcome::Worked)]),
     (13, &[("Start-ClusterNode -Name 'n2'", StepOutcome::Worked)]),
 ];
 

@@ -17,7 +17,7 @@ pub(super) fn lab(root: &mut Node) {
             root.replace("sites", &declared(list.items().iter().map(flow).collect()));
         }
         None if root.child("include").is_none() => {
-            let machines = root.child("nodes").map_or(&[][..], Node::entries);
+            let machines = root.entries_of("nodes");
             let named = BTreeSet::from_iter(
                 machines
                     .iter()
@@ -34,10 +34,17 @@ pub(super) fn lab(root: &mut Node) {
 /// Connects the networks of a lab whose members cannot reach each other, if each machine has only
 /// one. Otherwise some of them may be meant to be apart.
 pub(super) fn add_router(root: &mut Node) {
-    let entries = |key| root.child(key).map_or(&[][..], Node::entries);
     let has_one = |it: &Node| it.child("networks").is_some_and(|it| it.items().len() == 1);
-    let names = Vec::from_iter(entries("networks").iter().map(|(name, _)| word(name)));
-    if entries("routers").is_empty() && entries("nodes").iter().all(|(_, machine)| has_one(machine))
+    let names = Vec::from_iter(
+        root.entries_of("networks")
+            .iter()
+            .map(|(name, _)| word(name)),
+    );
+    if root.entries_of("routers").is_empty()
+        && root
+            .entries_of("nodes")
+            .iter()
+            .all(|(_, machine)| has_one(machine))
     {
         let router = format!("routers: {{ wan: {{ joins: [{}] }} }}", names.join(", "));
         root.insert_before("cluster", &router);

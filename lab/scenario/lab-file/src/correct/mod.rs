@@ -55,12 +55,12 @@ pub(crate) fn offer(source: &Source, root: &Node, found: &mut [Diagnostic]) {
         }
     }
     for (_, role) in roles {
-        for (name, resource) in role.child("resources").map_or(&[][..], Node::entries) {
+        for (name, resource) in role.entries_of("resources") {
             offer(resource, &|it| design::resource(it, name));
         }
         offer(role, &design::role);
     }
-    for (_, router) in root.child("routers").map_or(&[][..], Node::entries) {
+    for (_, router) in root.entries_of("routers") {
         offer(router, &design::router);
     }
     cluster.inspect(|it| offer(it, &design::cluster));
@@ -180,9 +180,7 @@ impl Node {
     }
 
     fn remove(&mut self, key: &str) {
-        if let Value::Map(entries) = &mut self.value {
-            entries.retain(|(own, _)| own.text != key);
-        }
+        self.retain(|it| it.text != key);
     }
 }
 

@@ -184,14 +184,11 @@ fn find<'n>(node: &'n Node, path: &[&str]) -> Option<Cow<'n, Node>> {
     let Some((name, rest)) = path.split_first() else {
         return Some(Cow::Borrowed(node));
     };
-    let Value::Map(entries) = &node.value else {
-        return None;
-    };
-    if let Some((_, child)) = entries.iter().find(|(key, _)| key.text == *name) {
+    if let Some(child) = node.child(name) {
         return find(child, rest);
     }
     let in_range = |(key, node): &(Key, Node)| template::value_for(&key.text, node, name);
-    let child = entries.iter().find_map(in_range)?;
+    let child = node.entries().iter().find_map(in_range)?;
     Some(Cow::Owned(find(&child, rest)?.into_owned()))
 }
 

@@ -77,10 +77,7 @@ fn collect_lasting(steps: &Node, has_disturbed: &mut bool, lasting: &mut Vec<Nod
             let is_always = one.child("always").is_some() && one.child("exec").is_none();
             if (is_always && !*has_disturbed) || (is_limit && !is_always && !disturbs) {
                 let mut one = one.clone();
-                if let Value::Map(entries) = &mut one.value {
-                    entries
-                        .retain(|(key, _)| !["within", "for", "once"].contains(&key.text.as_str()));
-                }
+                one.retain(|it| !["within", "for", "once"].contains(&it.text.as_str()));
                 *super::entry(&mut one, "always") = step.with_text("true");
                 lasting.push(one);
             }

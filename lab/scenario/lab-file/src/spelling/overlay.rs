@@ -88,9 +88,7 @@ impl Overlay {
             let mut parts = whole.unwrap_or(path).split('.');
             paths.contains(path) || parts.try_fold(upper, Node::child).is_some()
         };
-        if let Value::Map(entries) = &mut lower.value {
-            entries.retain(|(key, _)| !other_word(key).is_some_and(|path| is_set(&path)));
-        }
+        lower.retain(|key| !other_word(key).is_some_and(|path| is_set(&path)));
         let (key, inner) = match owner {
             Owner::Cluster => ("groups", Owner::Group),
             Owner::Group => ("resources", Owner::Resource),
@@ -108,7 +106,7 @@ fn remove(node: &mut Node, path: &str) {
         if let Some(child) = node.child_mut(first) {
             remove(child, rest);
         }
-    } else if let Value::Map(entries) = &mut node.value {
-        entries.retain(|(key, _)| key.text != path);
+    } else {
+        node.retain(|key| key.text != path);
     }
 }

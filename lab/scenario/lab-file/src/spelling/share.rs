@@ -30,7 +30,7 @@ pub(crate) fn declare_witnesses(root: &mut Node, decoder: &mut Decoder<'_>) {
     visit_witnesses(root, &mut |witness, _| named.push(witness.clone()));
     // The endpoint of each path in lower case; `None` if the path is invalid.
     let mut shares: BTreeMap<String, Option<String>> = BTreeMap::new();
-    let endpoints = root.child("endpoints").map_or(&[][..], Node::entries);
+    let endpoints = root.entries_of("endpoints");
     let has_accounts = endpoints.iter().any(|(_, endpoint)| {
         endpoint
             .child("kind")
@@ -161,7 +161,7 @@ pub(super) fn named<'n>(
     root: &'n Node,
     section: &str,
 ) -> impl Iterator<Item = (String, &'n Node)> + use<'n> {
-    let entries = root.child(section).map_or(&[][..], Node::entries);
+    let entries = root.entries_of(section);
     let all = entries.iter().flat_map(|(key, node)| {
         let names = expand_word(&key.text).unwrap_or_default();
         names.into_iter().map(move |name| (name, node))

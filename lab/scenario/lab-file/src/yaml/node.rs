@@ -41,13 +41,20 @@ impl Node {
 
     /// Returns the value of a key, if this is a mapping that has it.
     pub(crate) fn child(&self, key: &str) -> Option<&Self> {
-        let Value::Map(entries) = &self.value else {
-            return None;
-        };
-        entries
-            .iter()
-            .find(|(own, _)| own.text == key)
-            .map(|(_, value)| value)
+        let (_, value) = self.entries().iter().find(|(own, _)| own.text == key)?;
+        Some(value)
+    }
+
+    /// Returns the entries of the mapping under a key.
+    pub(crate) fn entries_of(&self, key: &str) -> &[(Key, Self)] {
+        self.child(key).map_or(&[], Self::entries)
+    }
+
+    /// Keeps the entries of a mapping whose keys pass a test.
+    pub(crate) fn retain(&mut self, keeps: impl Fn(&Key) -> bool) {
+        if let Value::Map(entries) = &mut self.value {
+            entries.retain(|(key, _)| keeps(key));
+        }
     }
 
     /// Returns the entries of a mapping; none of another value.
