@@ -253,29 +253,16 @@ impl<'a> Scene<'a> {
                         .match_indices('_')
                         .any(|(at, _)| names.contains(&name[..at]))
         };
-        let open = last.into_iter().filter(
-            |(
-                name,
-                LastOutage {
-                    from,
-                    outage,
-                    number,
-                },
-            )| {
-                let incident = &self.incidents[number - 1];
-                let is_planned = incident.class == Class::None
-                    || incident.class == Class::Offline && incident.has_reason;
-                !outage.is_over
-                    && !is_planned
-                    && !is_part(name)
-                    && back
-                        .get(&Some(*name))
-                        .copied()
-                        .flatten()
-                        .zip(*from)
-                        .is_none_or(|(back, from)| back <= from)
-            },
-        );
+        let open = last.into_iter().filter(|(name, last)| {
+            let incident = &self.incidents[last.number - 1];
+            let is_planned = incident.class == Class::None
+                || incident.class == Class::Offline && incident.has_reason;
+            let back_at = back.get(&Some(*name)).copied().flatten();
+            let is_back = back_at
+                .zip(last.from)
+                .is_some_and(|(back, from)| back > from);
+            !last.outage.is_over && !is_planned && !is_part(name) && !is_back
+        });
         let logged_until = self.logged_until(nodes);
         let down = |(name, LastOutage { from, number, .. }): (&str, _)| {
             // Only the node that takes over a role logs that the role is back.
