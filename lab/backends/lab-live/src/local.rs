@@ -20,7 +20,7 @@ use crate::binds::Bind;
 use crate::holder::Holder;
 use crate::kept::Record;
 use crate::ledger::{Ledger, LedgerEntry};
-use crate::machine::{Activity, Machine, Machines, Part, Reach};
+use crate::machine::{Activity, Machine, MachineFactory, Part, Reach};
 use crate::overlays::Store;
 use crate::programs::Programs;
 use crate::wanted::Wanted;
@@ -147,7 +147,7 @@ impl Local {
     }
 }
 
-impl Machines for Local {
+impl MachineFactory for Local {
     fn backend(&self) -> &'static str {
         "local"
     }

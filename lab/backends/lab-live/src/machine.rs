@@ -144,7 +144,7 @@ pub(crate) trait Machine: Debug + Send {
 }
 
 /// A backend's factory of machines.
-pub(crate) trait Machines: Debug + Send {
+pub(crate) trait MachineFactory: Debug + Send {
     /// Returns the backend's name.
     fn backend(&self) -> &'static str;
 

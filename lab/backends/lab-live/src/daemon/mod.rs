@@ -20,7 +20,7 @@ use lab_session::Session;
 
 use crate::Live;
 use crate::capacity::Capacity;
-use crate::kept::Trial;
+use crate::kept::UpdateStep;
 
 pub use startup::{NotStarted, Startup};
 use startup::{Readiness, Roles};
@@ -68,7 +68,7 @@ pub fn serve(
     };
     let trial = daemon.session.world().trial;
     let started = match trial {
-        Some(Trial::Configure) => daemon.configure(startup),
+        Some(UpdateStep::Configure) => daemon.configure(startup),
         _ => daemon.start(startup),
     };
     let started = started.and_then(|()| daemon.play_scenario(startup));
@@ -134,7 +134,7 @@ impl Daemon {
         let roles = match (timeout, world.is_resumed) {
             (Some(_), true) => Roles::Stored,
             (Some(_), false) => Roles::OfLabFile,
-            (None, _) if world.trial == Some(Trial::Start) => Roles::None,
+            (None, _) if world.trial == Some(UpdateStep::Start) => Roles::None,
             (None, _) => return Ok(()),
         };
         let has_failed = |it: &Session<Live>| !startup::failed_commands(it.world()).is_empty();

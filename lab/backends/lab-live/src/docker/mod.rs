@@ -47,7 +47,7 @@ use std::thread;
 use lab_plan::Plan;
 
 use crate::ledger::Ledger;
-use crate::machine::{Machine, MachineEvent, MachineEvents, MachineId, Machines, Reach};
+use crate::machine::{Machine, MachineEvent, MachineEvents, MachineFactory, MachineId, Reach};
 
 use crate::wanted::Wanted;
 use crate::{LabError, LabFolder, Uid, every_machine};
@@ -295,7 +295,7 @@ const ROOT: &str = "0:0";
 /// The name of the socket at which the lab listens for its containers.
 const MACHINES: &str = "machines";
 
-impl Machines for Docker {
+impl MachineFactory for Docker {
     fn backend(&self) -> &'static str {
         "docker"
     }

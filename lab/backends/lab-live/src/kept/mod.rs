@@ -26,7 +26,7 @@ pub(crate) use changes::Setting;
 pub use integrity::{Description, description, lost_name};
 pub(crate) use integrity::{SCRIPTS, seal_description};
 use inventory::Inventory;
-pub use record::{Record, Settings, State, Trial};
+pub use record::{Record, Settings, State, UpdateStep};
 pub use snapshots::Snapshot;
 pub(crate) use update::pending_settings;
 pub use update::{BEFORE_UPDATE, Preparation, Update};
@@ -115,7 +115,7 @@ impl Kept {
     ///
     /// # Errors
     /// The lab's record is damaged.
-    pub fn trial(&self) -> Result<Option<Trial>, LabError> {
+    pub fn trial(&self) -> Result<Option<UpdateStep>, LabError> {
         Ok(Record::read(&self.folder)?.and_then(|it| it.trial))
     }
 

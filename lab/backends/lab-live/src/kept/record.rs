@@ -50,7 +50,7 @@ pub enum State {
 /// The next step of an update. If nothing carries it out, the lab goes back to its state before.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Trial {
+pub enum UpdateStep {
     /// The cluster starts without its programs, and changed properties are set.
     Configure,
     /// The lab starts, and its published ports lead nowhere until it is ready. So going back loses
@@ -73,7 +73,7 @@ pub struct Record {
     pub warnings: Vec<String>,
     /// The step of an update that has not ended.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub trial: Option<Trial>,
+    pub trial: Option<UpdateStep>,
     /// All variables of each machine that has `env-files`, as `up` has read them.
     #[serde(default)]
     pub(crate) environments: BTreeMap<String, BTreeMap<String, String>>,

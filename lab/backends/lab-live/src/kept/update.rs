@@ -1,7 +1,7 @@
 //! Gives a kept lab another description, and keeps its data.
 //!
 //! The stopped lab is saved, and takes over the new description as it would take over a snapshot.
-//! From then on it is on [`Trial`], until a daemon has started it or [`Kept::settle`] goes back.
+//! From then on it is on trial ([`UpdateStep`]), until a daemon has started it or [`Kept::settle`] goes back.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -12,7 +12,7 @@ use lab_plan::Plan;
 
 use super::changes::Setting;
 use super::integrity::{self, LAB_FILE, SCRIPTS};
-use super::{Changes, Description, Kept, Record, Settings, State, Trial};
+use super::{Changes, Description, Kept, Record, Settings, State, UpdateStep};
 use crate::docker::update::Images;
 use crate::live::{ports_of, write_scripts};
 use crate::{Backend, LabError, LabFolder, client, requirements};
@@ -185,8 +185,8 @@ impl Kept {
         written.map_err(LabError::path("write to", &file))?;
         write_scripts(&next.plan, &copy.join(SCRIPTS))?;
         let trial = match changes.settings.is_empty() {
-            true => Trial::Start,
-            false => Trial::Configure,
+            true => UpdateStep::Start,
+            false => UpdateStep::Configure,
         };
         next.following(present, Some(trial)).write(&copy)?;
         if let Some(images) = images {
@@ -201,7 +201,7 @@ impl Kept {
 impl Description {
     /// Returns the record with which this description follows another in a stopped lab. A port that
     /// both have stays where it is.
-    pub(super) fn following(&self, present: &Self, trial: Option<Trial>) -> Record {
+    pub(super) fn following(&self, present: &Self, trial: Option<UpdateStep>) -> Record {
         let taken = Vec::from_iter(ports_of(&present.plan).zip(&present.record.ports));
         let port = |wanted: (&String, Port)| {
             let same = taken.iter().find(|(had, _)| *had == wanted);

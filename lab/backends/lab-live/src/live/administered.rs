@@ -14,7 +14,7 @@ use middle::settings::NodeSettings;
 use top::api::{AdminCommand, AdminReply};
 
 use super::Live;
-use super::time::Later;
+use super::schedule::Later;
 use crate::LabError;
 
 /// The interval and the timeout, in real time, of polling for an update to become visible.

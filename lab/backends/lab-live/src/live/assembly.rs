@@ -17,7 +17,7 @@ use super::input::Input;
 use super::{Backend, LiveOptions, checkers, outside, resolver};
 use crate::docker::{self, Docker};
 use crate::local::Local;
-use crate::machine::{MachineEvent, MachineEvents, Machines};
+use crate::machine::{MachineEvent, MachineEvents, MachineFactory};
 use crate::{LabError, LabFolder};
 
 /// Returns the backend-independent state of a lab that has started nothing yet.
@@ -73,7 +73,7 @@ pub(super) fn machines(
     plan: &Plan,
     folder: &LabFolder,
     inbox: &Sender<Input>,
-) -> Result<Box<dyn Machines>, LabError> {
+) -> Result<Box<dyn MachineFactory>, LabError> {
     let program = options.program.clone();
     if options.backend == Backend::Local {
         return Ok(Box::new(Local {

@@ -19,12 +19,12 @@ const POLL_EVERY: Duration = Duration::from_micros(200);
 /// The number of reports of one node process that have reached the lab's inbox (its queue of
 /// inputs).
 #[derive(Clone, Debug)]
-pub(super) struct Heard {
+pub(super) struct ReportCounter {
     control: PathBuf,
     count: Arc<AtomicU64>,
 }
 
-impl Heard {
+impl ReportCounter {
     /// Creates the counter for the process that listens at this control socket.
     pub(super) fn new(control: PathBuf) -> Self {
         let count = Arc::default();

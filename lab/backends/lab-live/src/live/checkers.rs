@@ -9,7 +9,7 @@ use rhs::family;
 use rustix::process::Pid;
 
 use super::Live;
-use super::catch_up::Heard;
+use super::catch_up::ReportCounter;
 use super::history::History;
 use super::processes::Strays;
 
@@ -89,7 +89,7 @@ impl Live {
 
     /// Checks everything that the nodes have reported until now.
     pub(super) fn check_all(&mut self) {
-        self.reports().iter().for_each(Heard::catch_up);
+        self.reports().iter().for_each(ReportCounter::catch_up);
         self.take_inputs();
         self.scan_programs();
         self.check_history_until(self.checks.strays.at);

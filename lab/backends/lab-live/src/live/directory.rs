@@ -2,7 +2,7 @@
 //! sockets of this computer, and the operations of Network Name resources on them.
 //!
 //! Without virtual NICs, network names call the services' handlers directly (design decision 0039).
-//! With virtual NICs they send packets, as clients do; see the module `registration`.
+//! With virtual NICs they send packets, as clients do; see the module `domain`.
 
 use std::io::Write;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, SocketAddrV4};
@@ -24,9 +24,9 @@ use nameservice::netbios::Outgoing;
 use rhs::outside::FromLab;
 use top::rcm::{NameReport, ResourceParameters};
 
+use super::domain::Controller;
 use super::input::ConnectionId;
-use super::registration::Controller;
-use super::time::Later;
+use super::schedule::Later;
 use super::{Live, resolver};
 use crate::{LabError, LabFolder, every_machine};
 

@@ -16,8 +16,8 @@ use runtime::control::DiskCondition;
 use scsi::Lun;
 
 use super::Live;
+use super::schedule::Later;
 use super::targets::{TargetProcess, disk_file};
-use super::time::Later;
 
 /// The delay before LUN faults are sent again to an iSCSI target that did not answer.
 const TELL_AGAIN: Duration = Duration::from_secs(2);

@@ -16,10 +16,10 @@ use rhs::outside::{FromLab, ToLab};
 use top::rcm::ResourceParameters;
 
 use super::Live;
-use super::catch_up::Heard;
+use super::catch_up::ReportCounter;
+use super::domain::Holder;
 use super::history::{Event, Instance};
 use super::input::{ConnectionId, Input};
-use super::registration::Holder;
 
 /// One connection of a resource host.
 #[derive(Debug)]
@@ -116,7 +116,7 @@ impl Live {
     /// decides by the node's cluster database whether an availability group's replica comes online,
     /// and the host's request can overtake the node's report of the database change that caused the
     /// request.
-    fn reports_needed_for(&self, id: ConnectionId, request: &ToLab) -> Option<Heard> {
+    fn reports_needed_for(&self, id: ConnectionId, request: &ToLab) -> Option<ReportCounter> {
         let is_replica = matches!(request, ToLab::Acquire(it) if it.kind().is_replicated());
         let node = self.connections.get(&id)?.node().filter(|_| is_replica)?;
         self.server(node)?.heard.clone()

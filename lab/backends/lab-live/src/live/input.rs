@@ -48,7 +48,7 @@ pub(crate) enum Input {
     /// had reached the inbox.
     CaughtUp(ConnectionId, ToLab),
     /// A network name has finished its exchange with the lab's Active Directory.
-    Registered(Box<super::registration::Registered>),
+    Registered(Box<super::domain::Registered>),
     /// A resource host is gone.
     Gone(ConnectionId, Timestamp),
     /// An administrator's request was answered.

@@ -12,7 +12,7 @@ use durable::seal::Seal;
 use super::Live;
 use super::input::Input;
 use crate::LabError;
-use crate::kept::{self, Record, State, Trial};
+use crate::kept::{self, Record, State, UpdateStep};
 
 /// The file in a node's folder with its release, if that is not the one of the lab file.
 pub(crate) const RELEASE: &str = "release";
@@ -57,7 +57,7 @@ impl Live {
 
     /// Records that this step of an update has succeeded.
     pub(crate) fn end_trial(&mut self) -> Result<(), LabError> {
-        let next = (self.trial == Some(Trial::Configure)).then_some(Trial::Start);
+        let next = (self.trial == Some(UpdateStep::Configure)).then_some(UpdateStep::Start);
         Record::update(&self.folder, |it| it.trial = next)?;
         self.is_asked_to_stop |= next.is_some();
         self.trial = next;

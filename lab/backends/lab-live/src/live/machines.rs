@@ -11,8 +11,8 @@ use rhs::registry::Registry;
 
 use super::Live;
 use super::history::Event;
+use super::schedule::Later;
 use super::server::{self, Server, Start};
-use super::time::Later;
 use crate::LabError;
 use crate::ledger::LedgerEntry;
 use crate::start::REGISTRY_FOLDER;

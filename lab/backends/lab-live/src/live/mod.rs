@@ -6,8 +6,6 @@
 //! machines, the end of one part ends no other.
 
 mod administered;
-mod applications;
-pub(crate) mod asking;
 mod assembly;
 mod backend;
 mod booting;
@@ -15,8 +13,11 @@ mod catch_up;
 mod checkers;
 mod commands;
 mod directory;
-mod errors;
+mod disk_paths;
+mod domain;
+mod events;
 mod fabric;
+mod failures;
 mod faults;
 mod history;
 mod holders;
@@ -31,19 +32,18 @@ mod others;
 mod outside;
 mod own_disks;
 mod packets;
-mod portals;
 mod processes;
 mod publishing;
-mod receive;
-mod registration;
+mod request_queue;
+mod requests;
 mod reservations;
 pub(crate) mod resolver;
+mod schedule;
 mod server;
 mod setup;
+mod site;
 mod stopping;
 mod targets;
-mod time;
-mod told;
 mod watchers;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -67,10 +67,10 @@ use setup::{begin, begin_again, lock_again, make_folder};
 use targets::TargetProcess;
 
 use crate::gate::{self, Gate};
-use crate::kept::{Record, Trial};
+use crate::kept::{Record, UpdateStep};
 use crate::ledger::{Ledger, LedgerEntry};
 use crate::load::LoadMonitor;
-use crate::machine::{Machine, Machines};
+use crate::machine::{Machine, MachineFactory};
 use crate::part_logs::Cutter;
 use crate::ports::Published;
 use crate::wanted::Wanted;
@@ -80,10 +80,10 @@ pub(crate) use keeping::RELEASE;
 pub use keeping::ask_to_stop;
 pub use options::{Backend, LiveOptions};
 pub(crate) use publishing::ports_of;
+use schedule::Later;
 pub(crate) use setup::write_scripts;
 pub(crate) use stopping::longest_stop;
 pub(crate) use targets::{disk_file, iqn, lay_out};
-use time::Later;
 use watchers::Watcher;
 
 /// The machine of a storage array and, if the lab does not run the array's target, that external
@@ -108,10 +108,10 @@ pub struct Live {
     nics: Vec<Nic>,
     watchers: Vec<Watcher>,
     targets: Vec<TargetProcess>,
-    machines: Box<dyn Machines>,
+    machines: Box<dyn MachineFactory>,
     fabric: Fabric,
     resolver: resolver::Resolver,
-    controller: Option<registration::Controller>,
+    controller: Option<domain::Controller>,
     connections: BTreeMap<ConnectionId, Connection>,
     /// The faults of each LUN as last sent to its target.
     applied_lun_faults: BTreeMap<DiskId, LunFaults>,
@@ -130,7 +130,7 @@ pub struct Live {
     own_disks: own_disks::OwnDisks,
     ports: Vec<(publishing::Publisher, Published)>,
     /// The failures of the resources' programs, oldest first.
-    failures: Vec<applications::Reported>,
+    failures: Vec<failures::Reported>,
     /// The service that mounts the file systems of clustered disks; absent if no disk is mounted.
     mounts: Option<crate::mounts::Mounts>,
     /// Whether a daemon keeps the lab running and serves its socket; false for a lab that only
@@ -139,7 +139,7 @@ pub struct Live {
     /// Whether the lab continues with the data of an earlier daemon.
     pub(crate) is_resumed: bool,
     /// The step of an update that this start is.
-    pub(crate) trial: Option<Trial>,
+    pub(crate) trial: Option<UpdateStep>,
     /// The members that were resumed without a cluster database.
     pub(crate) blank_members: BTreeSet<NodeId>,
     pub(crate) is_asked_to_stop: bool,
@@ -278,7 +278,7 @@ impl Live {
             self.state.checkers.keep(|name| name != "reservation");
         }
         self.publish_ports()?;
-        if self.trial != Some(Trial::Configure) {
+        if self.trial != Some(UpdateStep::Configure) {
             self.boot_all(wanted)?;
         }
         self.start_all()

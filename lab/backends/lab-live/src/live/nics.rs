@@ -23,7 +23,7 @@ use rustix::process::{Pid, Signal, kill_process_group};
 use super::Live;
 use super::fabric::STATIONS_MAX;
 use super::input::Input;
-use super::time::Later;
+use super::schedule::Later;
 use crate::ledger::LedgerEntry;
 use crate::machine::{Activity, array_machine};
 use crate::{Capture, LabError, LabFolder, every_machine, part_logs};

@@ -15,10 +15,10 @@ use rhs::{family, frames, launch};
 use runtime::Clock;
 use runtime::control::{DiskCondition, Request};
 
-use super::catch_up::Heard;
+use super::catch_up::ReportCounter;
 use super::input::Input;
 use super::nics::Sockets;
-use super::told::Told;
+use super::request_queue::RequestQueue;
 use crate::machine::{Activity, Machine, Part};
 use crate::{LabError, LabFolder};
 
@@ -36,11 +36,11 @@ pub(super) struct Server {
     /// lab's software switch instead.
     pub(super) conditions: Vec<(DiskId, DiskCondition)>,
     /// The counter of reports received from the latest process of its cluster service.
-    pub(super) heard: Option<Heard>,
+    pub(super) heard: Option<ReportCounter>,
     control: PathBuf,
     /// The value of [`family::NODE`] in the environment of its processes.
     pub(super) mark: String,
-    faults: Option<Told>,
+    faults: Option<RequestQueue>,
     /// The incarnations of its service, each with a token that lives until its output is closed.
     outputs: Vec<(u32, Weak<()>)>,
 }
@@ -142,7 +142,10 @@ impl Server {
         part.environment.push((launch::MACHINE, file));
         part.environment.extend_from_slice(with.environment);
         let record = self.machine.start(&part)?;
-        let heard = self.heard.insert(Heard::new(self.control.clone())).clone();
+        let heard = self
+            .heard
+            .insert(ReportCounter::new(self.control.clone()))
+            .clone();
         let is_open = spawn_reader(
             self.id,
             state.incarnation,
@@ -159,7 +162,7 @@ impl Server {
         state.start = StartMode::Normal;
         self.halted = None;
         self.conditions.clear();
-        self.faults = Some(Told::start(self.control.clone()));
+        self.faults = Some(RequestQueue::start(self.control.clone()));
         Ok(())
     }
 
@@ -300,7 +303,7 @@ fn spawn_reader(
     mut stdout: Box<dyn Read + Send>,
     clock: Clock,
     inbox: Sender<Input>,
-    heard: Heard,
+    heard: ReportCounter,
 ) -> Weak<()> {
     let open = Arc::new(());
     let is_open = Arc::downgrade(&open);

@@ -25,9 +25,9 @@ use serde_json::{Value, json};
 use super::Live;
 use super::holders::{self, LOOK_MAX};
 use super::input::Input;
-use super::time::Later;
+use super::schedule::Later;
 use crate::ledger::LedgerEntry;
-use crate::machine::{Machine, Machines, Part, Reach, array_machine};
+use crate::machine::{Machine, MachineFactory, Part, Reach, array_machine};
 use crate::{LabError, LabFolder, external, part_logs};
 
 /// How long a target may take to answer and, in the next constant, for how long a target that timed
@@ -145,7 +145,7 @@ impl TargetProcess {
         lab: &Lab<'_>,
         place: usize,
         (mut machine, external): (Box<dyn Machine>, Option<external::Array>),
-        machines: &mut dyn Machines,
+        machines: &mut dyn MachineFactory,
     ) -> Result<Self, LabError> {
         let name = lab.array(place);
         let listens = machines.listen(place);

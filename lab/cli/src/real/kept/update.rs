@@ -6,7 +6,7 @@ use admin_api::Status;
 use admin_server::access::client::{self, Found};
 use anyhow::{Context, anyhow};
 use lab_file::model::Lab;
-use lab_live::kept::{Kept, Preparation, Settings, Trial, Update};
+use lab_live::kept::{Kept, Preparation, Settings, Update, UpdateStep};
 
 use super::Starting;
 use crate::running::preview::{Outcome, Preview};
@@ -120,7 +120,7 @@ fn apply(kept: &Kept, update: &Update, starting: &Starting) -> anyhow::Result<Op
     kept.apply(update)?;
     let timeout = starting.wait.then_some(starting.timeout);
     let start = || up::await_ready(super::daemon_of(kept, timeout)?, Launch::Trial);
-    if kept.trial()? == Some(Trial::Configure) {
+    if kept.trial()? == Some(UpdateStep::Configure) {
         output::error("setting the changed properties in the cluster database");
         if start()?.is_none() {
             return Ok(None);

@@ -16,14 +16,14 @@ const ANSWER_MAX: Duration = Duration::from_secs(24 * 3_600);
 
 /// The queue of requests to one process. Retries end when this is dropped.
 #[derive(Debug)]
-pub(super) struct Told {
+pub(super) struct RequestQueue {
     /// The queue. Each request carries a weak reference to `open`, and drops it once the request is
     /// confirmed, so the weak count is the number of unconfirmed requests.
     requests: Sender<(Request, Weak<()>)>,
     open: Arc<()>,
 }
 
-impl Told {
+impl RequestQueue {
     /// Starts the queue for the process that listens at this socket, or soon will.
     pub(super) fn start(socket: PathBuf) -> Self {
         let (requests, queue) = mpsc::channel::<(Request, Weak<()>)>();
@@ -63,17 +63,17 @@ mod tests {
     fn a_fault_is_confirmed_by_the_answer_and_not_by_being_sent() {
         let folder = tempfile::tempdir().unwrap();
         let socket = folder.path().join("node");
-        let told = Told::start(socket.clone());
-        assert!(told.is_confirmed());
-        told.tell(Request::Hang(true));
+        let queue = RequestQueue::start(socket.clone());
+        assert!(queue.is_confirmed());
+        queue.tell(Request::Hang(true));
         let (mut stream, _) = UnixListener::bind(&socket).unwrap().accept().unwrap();
         let request: Option<Request> = frames::read(&mut stream).unwrap();
         assert_eq!(request, Some(Request::Hang(true)));
-        assert!(!told.is_confirmed());
+        assert!(!queue.is_confirmed());
         frames::write(&mut stream, &Answer::Done).unwrap();
         let confirms = |_| {
             thread::sleep(RETRY);
-            told.is_confirmed()
+            queue.is_confirmed()
         };
         assert!((0..2_000).any(confirms));
     }

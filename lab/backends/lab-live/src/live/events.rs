@@ -12,7 +12,7 @@ use runtime::telemetry::{Record, RecordKind, Sent};
 use super::Live;
 use super::history::Event;
 use super::input::Input;
-use super::time::Later;
+use super::schedule::Later;
 use crate::machine::MachineId;
 
 impl Live {

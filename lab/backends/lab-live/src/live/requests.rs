@@ -19,9 +19,9 @@ use top::api::{AdminCommand, AdminReply};
 
 use super::Live;
 use super::administered::SHOWN_MAX;
-use super::catch_up::Heard;
+use super::catch_up::ReportCounter;
 use super::input::Input;
-use super::time::Later;
+use super::schedule::Later;
 
 /// How long an administrator waits for a node's answer before the outcome counts as unknown.
 const ANSWER_MAX: Duration = Duration::from_secs(600);
@@ -51,7 +51,7 @@ impl Live {
         thread::spawn(move || {
             let heard = match control::ask(&path, &Request::Admin { request, command }, timeout) {
                 Ok(Answer::Admin(reply)) => {
-                    changed.iter().for_each(Heard::catch_up);
+                    changed.iter().for_each(ReportCounter::catch_up);
                     Input::Replied(request, reply)
                 }
                 other => Input::Unanswered {
@@ -64,7 +64,7 @@ impl Live {
     }
 
     /// Returns, for each running node that is not frozen, the counter of reports received from it.
-    pub(super) fn reports(&self) -> Vec<Heard> {
+    pub(super) fn reports(&self) -> Vec<ReportCounter> {
         let live = self.live().iter();
         live.filter_map(|it| self.server(it)?.heard.clone())
             .collect()
