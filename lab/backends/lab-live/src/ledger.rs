@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
+use crate::LabError;
 use crate::gate::Gate;
 
 /// Something that a lab creates and must remove.
@@ -97,5 +98,15 @@ impl Ledger {
     ) -> io::Result<T> {
         let _open = self.gate.enter();
         self.file.enter(entry, change)
+    }
+
+    /// Writes the entry of a process, and then runs `start`.
+    pub(crate) fn start_process<T>(
+        &mut self,
+        what: String,
+        start: impl FnOnce() -> Result<T, LabError>,
+    ) -> Result<T, LabError> {
+        let started = self.enter(&LedgerEntry::Process { what }, || Ok(start()));
+        started.map_err(LabError::system("cannot write the ledger"))?
     }
 }

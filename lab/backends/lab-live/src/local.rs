@@ -148,10 +148,6 @@ impl Local {
 }
 
 impl MachineFactory for Local {
-    fn backend(&self) -> &'static str {
-        "local"
-    }
-
     fn make(
         &mut self,
         folder: &LabFolder,

@@ -145,9 +145,6 @@ pub(crate) trait Machine: Debug + Send {
 
 /// A backend's factory of machines.
 pub(crate) trait MachineFactory: Debug + Send {
-    /// Returns the backend's name.
-    fn backend(&self) -> &'static str;
-
     /// Creates the machines of a lab in the order of `wanted`, and powers them on. The commands in
     /// `wanted` are completed with those of the images.
     ///

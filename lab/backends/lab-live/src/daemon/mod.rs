@@ -20,7 +20,7 @@ use lab_session::Session;
 
 use crate::Live;
 use crate::capacity::Capacity;
-use crate::kept::UpdateStep;
+use crate::kept::{Record, UpdateStep};
 
 pub use startup::{NotStarted, Startup};
 use startup::{Readiness, Roles};
@@ -66,7 +66,7 @@ pub fn serve(
         warn,
         warned: BTreeSet::new(),
     };
-    let trial = daemon.session.world().trial;
+    let trial = daemon.session.world().keeping.trial;
     let started = match trial {
         Some(UpdateStep::Configure) => daemon.configure(startup),
         _ => daemon.start(startup),
@@ -77,13 +77,13 @@ pub fn serve(
         let kept = live.begin_keeping().and_then(|()| live.end_trial());
         kept.map_err(|why| NotStarted::NotKept(why.to_string()))
     });
-    let goes_on = started.is_ok() || (daemon.session.world().is_resumed && trial.is_none());
+    let goes_on = started.is_ok() || (daemon.session.world().keeping.is_resumed && trial.is_none());
     ready(started.map(|()| status::of(&daemon.session)));
     while goes_on && !daemon.is_over() {
         daemon.turn(Timestamp::NEVER);
     }
     let live = daemon.session.world_mut();
-    if live.is_asked_to_stop && !daemon.is_down {
+    if live.keeping.is_asked_to_stop && !daemon.is_down {
         let _logged = live.stop_in_order().inspect_err(|why| eprintln!("{why}"));
     }
 }
@@ -123,7 +123,7 @@ impl Daemon {
             let why = "no node can read its cluster database".to_owned();
             return Err(NotStarted::NoQuorum(Some(why)));
         }
-        if self.session.world().is_resumed {
+        if self.session.world().keeping.is_resumed {
             let until = self.now() + READ_MAX * self.session.world().clock_speed();
             self.wait(until, &capacity, |it| {
                 startup::late_nodes(it, &it.observe()).is_empty()
@@ -131,10 +131,10 @@ impl Daemon {
         }
         tracing::info!("the lab has quorum");
         let world = self.session.world();
-        let roles = match (timeout, world.is_resumed) {
+        let roles = match (timeout, world.keeping.is_resumed) {
             (Some(_), true) => Roles::Stored,
             (Some(_), false) => Roles::OfLabFile,
-            (None, _) if world.trial == Some(UpdateStep::Start) => Roles::None,
+            (None, _) if world.keeping.trial == Some(UpdateStep::Start) => Roles::None,
             (None, _) => return Ok(()),
         };
         let has_failed = |it: &Session<Live>| !startup::failed_commands(it.world()).is_empty();
@@ -153,20 +153,21 @@ impl Daemon {
     }
 
     fn is_over(&self) -> bool {
-        self.is_down || self.session.world().is_asked_to_stop
+        self.is_down || self.session.world().keeping.is_asked_to_stop
     }
 
     /// Runs until something changes, and answers all clients.
     fn turn(&mut self, limit: Timestamp) {
         let session = &mut self.session;
         self.server.run(session, limit);
-        while let Some(call) = session.world_mut().next_call() {
+        while let Some(call) = session.world_mut().calls.pop_front() {
             let live = session.world();
             match call.request {
                 Request::Down => {
                     self.server = Server::default();
-                    live.end_keeping();
-                    session.world_mut().keep_until_gone(call.responses);
+                    // The lab ends with its data, like one that is not kept.
+                    Record::discard(live.folder());
+                    session.world_mut().until_gone = Some(call.responses);
                     self.is_down = true;
                     return;
                 }
@@ -174,7 +175,7 @@ impl Daemon {
                     status: Box::new(status::of(session)),
                 }),
                 Request::Hosts => call.respond(Response::Hosts {
-                    hosts: live.hosts(),
+                    hosts: live.domain.resolver.hosts(live),
                     domain: live.plan.directory.as_ref().map(|it| it.domain.to_string()),
                 }),
                 Request::Processes => call.respond(Response::Processes {
@@ -188,7 +189,7 @@ impl Daemon {
                 }),
                 Request::Heal => {
                     self.server.accept(session, call);
-                    session.world_mut().end_hangs();
+                    session.world().end_hangs();
                 }
                 _ => self.server.accept(session, call),
             }

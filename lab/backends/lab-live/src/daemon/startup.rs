@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use base::{GroupId, GroupState, NodeId, NodeState, ResourceId, ResourceState, Timestamp};
+use base::{GroupId, GroupState, NodeState, ResourceId, ResourceState, Timestamp};
 use bottom::txlog::FileName;
 use lab_backend::Backend;
 use lab_backend::observation::Observation;
@@ -84,7 +84,7 @@ impl Readiness {
 
     pub(super) fn is_ready(&mut self, session: &Session<Live>) -> bool {
         let (lab, seen) = (session.world(), session.observe());
-        if !lab.unhealthy_machines().is_empty()
+        if lab.boots.unhealthy(&lab.plan).next().is_some()
             || !late_nodes(session, &seen).is_empty()
             || !late_groups(session, &seen, self.roles).is_empty()
         {
@@ -119,9 +119,13 @@ impl Readiness {
 
 /// Describes the machines whose command has failed, with their last output; empty if there is none.
 pub(super) fn failed_commands(lab: &Live) -> Vec<String> {
-    let failed = lab.machines_with_failed_command();
-    let lines = failed.map(|(name, problem)| [vec![problem], log_tail(lab, name)].concat());
-    lines.flatten().collect()
+    let failed = lab.boots.failed(&lab.plan);
+    let lines = failed.flat_map(|it| {
+        it.problem()
+            .into_iter()
+            .chain(log_tail(lab, &it.machine.name))
+    });
+    lines.collect()
 }
 
 /// Describes the nodes and roles that are not ready, with their log messages.
@@ -138,19 +142,19 @@ pub(super) fn not_ready(session: &Session<Live>, roles: Roles) -> Vec<String> {
     let groups = groups.into_iter().flat_map(|it| describe(lab, &seen, it));
     nodes
         .chain(exited)
-        .chain(lab.unhealthy_machines())
+        .chain(lab.boots.unhealthy(&lab.plan).filter_map(|it| it.problem()))
         .chain(groups)
         .collect()
 }
 
 /// Returns the program resources that are online but have no process on this computer.
 fn without_process<'l>(lab: &'l Live, seen: &Observation) -> Vec<&'l ResourceSettings> {
-    let running = lab.running_programs();
+    let running = lab.checks.processes.running_programs(&lab.plan);
     let gone = lab.plan.model.resources.iter().filter(|(id, it)| {
         let state = seen.resources.get(id).and_then(|it| it.state());
         matches!(it.parameters.runner(), Runner::Program { .. })
             && state == Some(ResourceState::Online)
-            && running.iter().all(|(_, resource)| resource != *id)
+            && running.iter().all(|it| it.resource != **id)
     });
     gone.map(|(_, it)| it).collect()
 }
@@ -158,7 +162,11 @@ fn without_process<'l>(lab: &'l Live, seen: &Observation) -> Vec<&'l ResourceSet
 /// Describes the nodes of a resumed lab that cannot read their cluster database.
 pub(super) fn damaged_databases(session: &Session<Live>) -> Vec<String> {
     let lab = session.world();
-    let damaged = lab.plan.members.iter().filter(|it| is_damaged(lab, it.id));
+    let damaged = lab
+        .plan
+        .members
+        .iter()
+        .filter(|it| lab.keeping.is_damaged(it.id, lab));
     let describe = |name: &String| {
         let file = lab.folder().node(name).join(FileName::Hive.label());
         format!(
@@ -175,12 +183,8 @@ pub(super) fn has_no_database(session: &Session<Live>) -> bool {
     let lab = session.world();
     let nodes = || lab.plan.members.iter().map(|it| it.id);
     let is_evicted = |node| lab.machine(node).is_some_and(|it| it.evicted);
-    nodes().any(|it| is_damaged(lab, it)) && nodes().all(|it| is_damaged(lab, it) || is_evicted(it))
-}
-
-fn is_damaged(lab: &Live, node: NodeId) -> bool {
-    lab.blank_members.contains(&node)
-        || (lab.is_resumed && lab.machine(node).is_some_and(|it| it.unreadable))
+    nodes().any(|it| lab.keeping.is_damaged(it, lab))
+        && nodes().all(|it| lab.keeping.is_damaged(it, lab) || is_evicted(it))
 }
 
 /// Returns the nodes that are not up, and can still come.
@@ -189,7 +193,9 @@ pub(super) fn late_nodes(session: &Session<Live>, seen: &Observation) -> Vec<Str
     let late = lab.plan.members.iter().filter(|it| {
         let seen = seen.nodes.get(&it.id).filter(|it| it.quorate);
         let is_up = seen.is_some_and(|it| matches!(it.state, NodeState::Up | NodeState::Paused));
-        !is_up && !is_damaged(lab, it.id) && lab.machine(it.id).is_some_and(|it| !it.evicted)
+        !is_up
+            && !lab.keeping.is_damaged(it.id, lab)
+            && lab.machine(it.id).is_some_and(|it| !it.evicted)
     });
     late.map(|it| it.machine.name.clone()).collect()
 }

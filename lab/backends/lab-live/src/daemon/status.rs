@@ -3,13 +3,18 @@
 use admin_api::Status;
 use lab_session::Session;
 
-use crate::Live;
+use crate::live::{BootState, Live, iqn};
 
 pub(super) fn of(session: &Session<Live>) -> Status {
     let (live, mut status) = (session.world(), admin_server::status::of(session));
     live.folder().identify(&mut status);
-    status.ports = live.port_status();
-    for (station, machine, stage) in live.boot_stages() {
+    status.ports = live.ports.status(&live.plan);
+    for BootState {
+        station,
+        machine,
+        stage,
+    } in live.boots.states(&live.plan)
+    {
         let is_checked = machine.software.boot.active_healthcheck().is_some();
         status.machines[station].health = stage
             .label()
@@ -18,13 +23,17 @@ pub(super) fn of(session: &Session<Live>) -> Status {
     }
     for node in &mut status.nodes {
         let id = live.plan.names.node(&node.name);
-        node.process = id.and_then(|it| live.process_of(it));
-        node.container = id.and_then(|it| live.container_of(it)).map(str::to_owned);
+        node.process = id.and_then(|it| live.machines.process_of(it, live));
+        node.container = id
+            .and_then(|it| live.machines.server(it)?.machine.container())
+            .map(str::to_owned);
     }
     for (shown, disk) in status.disks.iter_mut().zip(&live.plan.disks) {
-        shown.portal = live.portal_of(disk).map(|it| it.to_string());
-        shown.target = live.target_name_of(disk);
-        shown.chap = live.plan.arrays.get(disk.array).is_some_and(|it| it.chap);
+        let target = live.targets.all().get(disk.array);
+        let array = live.plan.arrays.get(disk.array);
+        shown.portal = target.map(|it| it.reach.from_here.to_string());
+        shown.target = array.map(iqn);
+        shown.chap = array.is_some_and(|it| it.chap);
     }
     status
 }

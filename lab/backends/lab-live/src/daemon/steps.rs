@@ -12,8 +12,8 @@ use crate::Live;
 
 impl SessionHooks for Live {
     fn serve(session: &mut Session) -> Option<Timestamp> {
-        let mut server = live(session)?.step_requests().take()?;
-        while let Some(call) = live(session).and_then(Self::next_call) {
+        let mut server = live(session)?.commands.requests.take()?;
+        while let Some(call) = live(session).and_then(|it| it.calls.pop_front()) {
             match call.request {
                 Request::Snapshot | Request::Cluster { .. } | Request::ClusterLog { .. } => {
                     server.accept(session, call)
@@ -25,7 +25,7 @@ impl SessionHooks for Live {
         }
         server.poll(session);
         let due = server.due(session.world().now());
-        *live(session)?.step_requests() = Some(server);
+        live(session)?.commands.requests = Some(server);
         due
     }
 }

@@ -296,10 +296,6 @@ const ROOT: &str = "0:0";
 const MACHINES: &str = "machines";
 
 impl MachineFactory for Docker {
-    fn backend(&self) -> &'static str {
-        "docker"
-    }
-
     fn make(
         &mut self,
         folder: &LabFolder,

@@ -1,7 +1,8 @@
 //! Gives a kept lab another description, and keeps its data.
 //!
 //! The stopped lab is saved, and takes over the new description as it would take over a snapshot.
-//! From then on it is on trial ([`UpdateStep`]), until a daemon has started it or [`Kept::settle`] goes back.
+//! From then on it is on trial ([`UpdateStep`]), until a daemon has started it or [`Kept::settle`]
+//! goes back.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;

@@ -1,17 +1,18 @@
 //! The invariants that a lab on the wall clock checks, and the timing of those checks.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use base::Timestamp;
-use lab_backend::Backend;
-use lab_backend::checkers::{Change, Checkers};
-use rhs::family;
-use rustix::process::Pid;
+use lab_backend::LabState;
+use lab_backend::checkers::Checkers;
+use lab_plan::Plan;
+use runtime::Clock;
+use top::rcm::ResourceParameters;
 
-use super::Live;
-use super::catch_up::ReportCounter;
-use super::history::History;
-use super::processes::Strays;
+use super::history::{Event, History, Instance};
+use super::processes::{ProcessFinder, is_program};
+use crate::LabFolder;
 
 /// Invariants that hold regardless of the order in which the nodes' reports arrive.
 const IN_ANY_ORDER: [&str; 9] = [
@@ -48,72 +49,87 @@ pub(super) fn select_checkers(checkers: &mut Checkers) {
 
 /// The evidence that the checkers of a live lab need.
 #[derive(Debug)]
-pub(super) struct Checks {
+pub(crate) struct Checks {
+    clock: Clock,
     pub(super) history: History,
-    pub(super) strays: Strays,
-    /// The children that this process had before the lab, such as those of a shell's pipeline.
-    pub(super) children_before: Vec<Pid>,
+    pub(crate) processes: ProcessFinder,
+    /// The strays that the last scan has found, and the time at which that scan began.
+    strays: BTreeSet<Instance>,
+    scanned_at: Timestamp,
 }
 
 impl Checks {
-    /// Creates the state for a lab of `nodes` nodes that has started nothing yet.
-    pub(super) fn new(nodes: usize) -> Self {
+    /// Creates the state for a lab that has started nothing yet.
+    pub(super) fn new(plan: &Plan, folder: &LabFolder, clock: Clock) -> Self {
         Self {
-            history: History::new(nodes),
-            strays: Strays::default(),
-            children_before: family::children(),
+            clock,
+            history: History::new(plan.members.len()),
+            processes: ProcessFinder::new(plan, folder),
+            strays: BTreeSet::new(),
+            scanned_at: Timestamp::default(),
         }
     }
 
-    /// Returns the real time after which [`Live::check_history`] is due again.
+    /// Records what a resource on a node serves from `at` on and, if the resource runs a program,
+    /// scans for its processes.
+    pub(super) fn record_serving(
+        &mut self,
+        at: Timestamp,
+        instance: Instance,
+        serves: Option<&ResourceParameters>,
+        state: &LabState,
+    ) {
+        let event = match serves {
+            Some(parameters) => Event::Started(instance, Box::new(parameters.clone())),
+            None => Event::Stopped(instance),
+        };
+        self.history.record(at, event);
+        if is_program(&state.plan, instance.resource) {
+            self.scan_for_strays(state);
+        }
+    }
+
+    /// Returns the real time after which [`Self::check_settled`] is due again.
     pub(super) fn interval(&self) -> Duration {
-        match self.strays.found.is_empty() {
+        match self.strays.is_empty() {
             true => TRANSIT_MAX,
             false => SCAN_EVERY,
         }
     }
-}
 
-impl Live {
     /// Checks the events that are so old that no earlier event can still arrive. Every report that
     /// had reached the lab by `heard_until` must have been processed.
-    pub(super) fn check_history(&mut self, heard_until: Timestamp) {
-        let strays = &self.checks.strays;
-        let is_due = self.clock.real(heard_until.since(strays.at)) >= SCAN_EVERY;
-        if is_due && !strays.found.is_empty() {
-            self.scan_programs();
+    pub(super) fn check_settled(&mut self, heard_until: Timestamp, state: &mut LabState) {
+        let is_scan_due = self.clock.real(heard_until.since(self.scanned_at)) >= SCAN_EVERY;
+        if is_scan_due && !self.strays.is_empty() {
+            self.scan_for_strays(state);
         }
         let transit = TRANSIT_MAX * self.clock.speed();
-        self.check_history_until(heard_until - transit);
+        self.history.check_until(heard_until - transit, state);
     }
 
-    /// Checks everything that the nodes have reported until now.
-    pub(super) fn check_all(&mut self) {
-        self.reports().iter().for_each(ReportCounter::catch_up);
-        self.take_inputs();
-        self.scan_programs();
-        self.check_history_until(self.checks.strays.at);
+    /// Checks all events until now. Every report of the nodes must have been processed.
+    pub(super) fn check_all(&mut self, state: &mut LabState) {
+        self.scan_for_strays(state);
+        self.history.check_until(self.scanned_at, state);
     }
 
-    fn check_history_until(&mut self, until: Timestamp) {
-        self.checks.history.check_until(until, &mut self.state);
-    }
-
-    /// Takes the lab down, and checks that nothing is left of it.
-    pub(super) fn check_for_leaks(&mut self) {
-        self.drop_closed_connections(None, self.clock.mono());
-        self.servers.iter_mut().for_each(|server| server.kill());
-        let removed = self.take_down().err();
-        let mut leftovers: Vec<String> = removed.iter().map(ToString::to_string).collect();
-        leftovers.extend(self.kill_survivors());
-        let folder = self.folder.path();
-        leftovers.extend(
-            folder
-                .exists()
-                .then(|| format!("folder {}", folder.display())),
-        );
-        let leftovers = &leftovers;
-        self.check(&Change::LabEnded { leftovers });
+    /// Records the strays. Each counts as running from the first scan that finds it to the last, so
+    /// its lifetime is never overestimated.
+    fn scan_for_strays(&mut self, state: &LabState) {
+        let at = self.clock.mono();
+        let programs = self.processes.running_programs(&state.plan).into_iter();
+        let is_stray = |it: &Instance| !state.outside.runs(it.resource).contains(it.node);
+        let found = BTreeSet::from_iter(programs.filter(is_stray));
+        for gone in self.strays.difference(&found) {
+            self.history
+                .record(self.scanned_at, Event::Processes(*gone, false));
+        }
+        for new in found.difference(&self.strays) {
+            self.history.record(at, Event::Processes(*new, true));
+        }
+        self.strays = found;
+        self.scanned_at = at;
     }
 }
 

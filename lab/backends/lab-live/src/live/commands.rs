@@ -8,25 +8,28 @@ use std::collections::BTreeMap;
 use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::process::{Child, Stdio};
+use std::rc::Rc;
 use std::sync::mpsc::{self, Receiver, Sender};
 use std::thread;
 use std::time::Duration;
 
 use admin_server::{Server, access};
 use base::{LAB_DIRECTORY, Timestamp};
-use lab_backend::shell::{Command, CommandId, End, Finished, MESSAGE_BYTES, Shell};
+use lab_backend::LabState;
+use lab_backend::shell::{Command, CommandId, End, Finished, MESSAGE_BYTES};
 use lab_environment::net::Station;
 use lab_plan::command_line::{is_relative_path, programs_in};
 use rhs::output::Tail;
 use runtime::Clock;
 use rustix::process::{Pid, WaitId, WaitIdOptions, WaitOptions, waitid, waitpgid};
 
-use super::Live;
 use super::input::Input;
+use super::site::Site;
 
 /// The commands of a lab.
-#[derive(Debug, Default)]
-pub(super) struct Commands {
+#[derive(Debug)]
+pub(crate) struct Commands {
+    site: Rc<Site>,
     /// The number of commands started so far.
     started: u64,
     /// For each running command, the channel through which it is killed.
@@ -35,7 +38,7 @@ pub(super) struct Commands {
     /// The pending requests from runs of the cluster's tool cluster.exe in these commands. `None`
     /// until a lab without a daemon runs its first command outside a container; in a lab with a
     /// daemon, the daemon serves these requests.
-    pub(super) requests: Option<Server>,
+    pub(crate) requests: Option<Server>,
 }
 
 /// The reason why the wait for a command ends before its timeout.
@@ -44,17 +47,33 @@ enum Stop {
     Cancelled,
 }
 
-impl Shell for Live {
-    fn start(&mut self, machine: Station, command: Command) -> CommandId {
-        self.commands.started += 1;
-        let id = CommandId(self.commands.started);
+impl Commands {
+    pub(super) fn new(site: Rc<Site>) -> Self {
+        Self {
+            site,
+            started: 0,
+            running: BTreeMap::new(),
+            results: BTreeMap::new(),
+            requests: None,
+        }
+    }
+
+    pub(super) fn start(
+        &mut self,
+        machine: Station,
+        command: Command,
+        state: &LabState,
+    ) -> CommandId {
+        self.started += 1;
+        let id = CommandId(self.started);
         let (stop, stopped) = mpsc::channel();
-        self.commands.running.insert(id, stop.clone());
-        let (clock, inbox) = (self.clock, self.sender.clone());
+        self.running.insert(id, stop.clone());
+        let clock = self.site.clock;
+        let inbox = self.site.inbox.clone();
         let report = move |at, finished| {
             let _closing = inbox.send(Input::CommandEnded(id, at, Box::new(finished)));
         };
-        match self.spawn(machine, &command.line) {
+        match self.spawn(machine, &command.line, state) {
             Err(why) => report(clock.mono(), Finished::silent(End::NotStarted(why))),
             Ok(child) => {
                 thread::spawn(move || attend(child, &command, (stop, stopped), clock, report));
@@ -63,91 +82,92 @@ impl Shell for Live {
         id
     }
 
-    fn result(&mut self, id: CommandId) -> Option<(Timestamp, Finished)> {
-        self.commands.results.remove(&id)
+    pub(super) fn take_result(&mut self, id: CommandId) -> Option<(Timestamp, Finished)> {
+        self.results.remove(&id)
     }
 
-    fn cancel(&mut self, id: CommandId) {
-        self.commands.results.remove(&id);
-        if let Some(stop) = self.commands.running.remove(&id) {
+    pub(super) fn cancel(&mut self, id: CommandId) {
+        self.results.remove(&id);
+        if let Some(stop) = self.running.remove(&id) {
             let _ended = stop.send(Stop::Cancelled);
         }
     }
-}
 
-impl Live {
-    pub(super) fn command_ended(&mut self, id: CommandId, at: Timestamp, finished: Finished) {
-        if self.commands.running.remove(&id).is_some() {
-            self.commands.results.insert(id, (at, finished));
-            self.state.changes += 1;
+    /// Keeps the result of a command, unless the command was cancelled; returns whether it did.
+    pub(super) fn on_end(&mut self, id: CommandId, at: Timestamp, finished: Finished) -> bool {
+        let is_awaited = self.running.remove(&id).is_some();
+        if is_awaited {
+            self.results.insert(id, (at, finished));
         }
-    }
-
-    pub(crate) fn step_requests(&mut self) -> &mut Option<Server> {
-        &mut self.commands.requests
+        is_awaited
     }
 
     /// Listens for requests from cluster.exe, unless this lab or its daemon already does.
     fn listen_for_steps(&mut self) -> Result<(), String> {
-        if !self.is_kept && self.commands.requests.is_none() {
-            self.listen_at(access::STEPS_SOCKET)
+        if !self.site.has_daemon.get() && self.requests.is_none() {
+            self.site
+                .listen_at(access::STEPS_SOCKET)
                 .map_err(|why| why.to_string())?;
-            self.commands.requests = Some(Server::default());
+            self.requests = Some(Server::default());
         }
         Ok(())
     }
 
-    /// Returns the command line with the names of scripts beside the lab file replaced by their
-    /// paths. As for a resource's program, a file in the machine's own directory takes precedence.
-    fn with_scripts(&self, own: &Path, line: &str) -> String {
-        let beside = &self.state.plan.programs.lab_directory;
-        let mut changed = line.to_owned();
-        for word in programs_in(line).into_iter().rev() {
-            let program = &line[word.clone()];
-            let is_beside = || beside.as_ref().is_some_and(|it| it.join(program).is_file());
-            if is_relative_path(program) && !own.join(program).exists() && is_beside() {
-                changed.insert_str(word.start, &format!("\"${LAB_DIRECTORY}\"/"));
-            }
-        }
-        changed
-    }
-
-    fn spawn(&mut self, machine: Station, line: &str) -> Result<Child, String> {
+    fn spawn(&mut self, machine: Station, line: &str, lab: &LabState) -> Result<Child, String> {
+        let Site {
+            folder, options, ..
+        } = &*Rc::clone(&self.site);
         let place = usize::from(machine.0);
-        match self.state.machines.get(place) {
+        match lab.machines.get(place) {
             Some(state) if !state.powered => return Err("the machine has no power".to_owned()),
             Some(state) if !state.is_awake() => return Err("the machine is frozen".to_owned()),
-            None if !self.state.networks.is_running(machine) => {
+            None if !lab.networks.is_running(machine) => {
                 return Err("the machine is off or paused".to_owned());
             }
             _ => {}
         }
-        let name = self.state.plan.machine_name(place).unwrap_or_default();
-        if !self.folder.launch_file(name).exists() {
+        let name = lab.plan.machine_name(place).unwrap_or_default();
+        if !folder.launch_file(name).exists() {
             return Err("the machine has no container; use `--expose tun`".to_owned());
         }
-        let mut launch = self
-            .folder
+        let mut launch = folder
             .launch(name, Vec::new())
             .map_err(|why| why.to_string())?;
         launch.argv = vec![
             "sh".to_owned(),
             "-c".to_owned(),
-            self.with_scripts(&launch.directory, line),
+            with_scripts(
+                line,
+                &launch.directory,
+                lab.plan.programs.lab_directory.as_deref(),
+            ),
         ];
         // A container gets no cluster.exe: through the lab's API it could start programs outside
         // the container.
         if launch.container.is_none() {
-            let program = &self.options.program;
-            crate::cluster_exe::provide(&mut launch, program, &self.folder, name)
+            crate::cluster_exe::provide(&mut launch, &options.program, folder, name)
                 .map_err(|why| why.to_string())?;
             self.listen_for_steps()?;
         }
-        let mut process = launch.command(&self.options.program);
+        let mut process = launch.command(&options.program);
         process.process_group(0).stdin(Stdio::null());
         let child = process.stdout(Stdio::piped()).stderr(Stdio::piped());
         child.spawn().map_err(|why| why.to_string())
     }
+}
+
+/// Returns the command line with the names of scripts beside the lab file replaced by their paths.
+/// As for a resource's program, a file in the machine's own directory takes precedence.
+fn with_scripts(line: &str, own: &Path, beside: Option<&Path>) -> String {
+    let mut changed = line.to_owned();
+    for word in programs_in(line).into_iter().rev() {
+        let program = &line[word.clone()];
+        let is_beside = || beside.is_some_and(|it| it.join(program).is_file());
+        if is_relative_path(program) && !own.join(program).exists() && is_beside() {
+            changed.insert_str(word.start, &format!("\"${LAB_DIRECTORY}\"/"));
+        }
+    }
+    changed
 }
 
 /// Collects the output of a command, waits for it and reports its result.

@@ -1,5 +1,5 @@
 //! The Active Directory of a live lab ("the directory"): the services of the lab's domain on
-//! sockets of this computer, and the operations of Network Name resources on them.
+//! sockets of this computer.
 //!
 //! Without virtual NICs, network names call the services' handlers directly (design decision 0039).
 //! With virtual NICs they send packets, as clients do; see the module `domain`.
@@ -10,25 +10,19 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::thread;
 
-use base::{NetworkId, NodeId, ResourceId, Timestamp, WallTime};
+use base::{NetworkId, Timestamp, WallTime};
 use directory::Entropy;
 use directory::store::Store;
 use directoryd::{Inside, Options, Server, StartError, UserOption};
-use lab_environment::names::{HOST, Names, Services};
+use lab_environment::names::{HOST, Services};
 use lab_environment::net::Station;
-use lab_environment::outside::Outside;
-use lab_file::model::{Directory, Unsupported};
+use lab_file::model::Directory;
 use lab_plan::Plan;
 use nameservice::dns;
 use nameservice::netbios::Outgoing;
-use rhs::outside::FromLab;
-use top::rcm::{NameReport, ResourceParameters};
 
-use super::domain::Controller;
-use super::input::ConnectionId;
-use super::schedule::Later;
-use super::{Live, resolver};
-use crate::{LabError, LabFolder, every_machine};
+use super::resolver;
+use crate::{LabError, LabFolder};
 
 /// The default address of the services.
 const LISTEN: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
@@ -48,9 +42,11 @@ pub(super) struct Running {
 }
 
 impl Running {
-    /// Returns the address of each service.
-    pub(super) fn addresses(&self) -> Vec<(&'static str, SocketAddr)> {
-        self.server.addresses().to_vec()
+    /// Returns the address of a service, such as `kerberos`.
+    pub(super) fn address(&self, service: &str) -> Option<SocketAddr> {
+        let mut all = self.server.addresses().iter();
+        all.find(|(name, _)| *name == service)
+            .map(|(_, address)| *address)
     }
 }
 
@@ -86,20 +82,21 @@ impl Services for Running {
 
 /// The network location of a machine with virtual NICs.
 #[derive(Clone, Debug)]
-struct Place {
-    station: Station,
+pub(super) struct Place {
+    pub(super) station: Station,
     /// The network of its first adapter.
-    network: NetworkId,
+    pub(super) network: NetworkId,
     /// Its address, at which the services listen.
-    address: IpAddr,
+    pub(super) address: IpAddr,
     /// Its network namespace.
-    namespace: PathBuf,
+    pub(super) namespace: PathBuf,
 }
 
 /// Starts the directory: in the network namespace of the domain controller's machine if that
 /// machine has one, and otherwise on loopback.
-fn start(
-    (plan, directory): (&Plan, &Directory),
+pub(super) fn start(
+    plan: &Plan,
+    directory: &Directory,
     folder: &LabFolder,
     place: Option<&Place>,
     progress: fn(&str),
@@ -135,12 +132,14 @@ fn start(
 fn add_machines(inside: &Inside, plan: &Plan, directory: &Directory) -> Result<(), String> {
     inside.accounts(&mut |store, _| store.machine.clone_from(&directory.controllers));
     let aliases = resolver::aliases(plan).into_iter();
-    for (alias, addresses) in aliases.filter(|it| !it.0.contains('.')) {
+    for (alias, addresses) in aliases.filter(|(alias, _)| !alias.contains('.')) {
         inside.add_host(&format!("{alias}.{}", directory.domain), &addresses)?;
     }
     // Skip a machine whose name is the value of `HOST`, the domain controller's host name: the
     // domain's SRV records point to that name.
-    let machines = every_machine(plan).filter(|it| !it.name.eq_ignore_ascii_case(HOST));
+    let machines = plan
+        .machines()
+        .filter(|it| !it.name.eq_ignore_ascii_case(HOST));
     for machine in machines {
         let host = format!("{}.{}", machine.name, directory.domain);
         inside.add_host(&host, &resolver::addresses_of(plan, machine))?;
@@ -252,103 +251,4 @@ pub(super) fn password() -> Result<String, LabError> {
         .map_err(other)
         .map_err(LabError::system("cannot make a password"))?;
     Ok(format!("Aa.{}", hex::encode(bytes)))
-}
-
-impl Live {
-    /// Returns the location of the domain controller's machine, if it has adapters.
-    fn place(&self) -> Option<Place> {
-        let name = self.state.plan.directory.as_ref()?.controllers.first()?;
-        let mut machines = every_machine(&self.state.plan).zip(0..);
-        let (machine, station) = machines.find(|(machine, _)| machine.name == *name)?;
-        let (network, address) = *machine.adapters.first()?;
-        Some(Place {
-            station: Station(u8::try_from(station).ok()?),
-            network,
-            address: IpAddr::V4(address),
-            namespace: self.sockets_of(station)?.namespace?,
-        })
-    }
-
-    /// Starts the services of the directory, once machines have their adapters.
-    pub(super) fn start_directory(&mut self) -> Result<(), LabError> {
-        let place = self.place();
-        if place.is_some() && self.state.plan.controllers.len() > 1 {
-            let backend = self.machines.backend();
-            let what = Unsupported::SEVERAL_CONTROLLERS;
-            return Err(LabError::NotHere { backend, what });
-        }
-        // Resolvers can only use port 53, so they cannot use a DNS server whose port is shifted.
-        let port_base = self
-            .state
-            .plan
-            .directory
-            .as_ref()
-            .and_then(|it| it.port_base);
-        let server = place.as_ref().filter(|_| port_base.unwrap_or(0) == 0);
-        self.resolver.server = server.map(|it| it.address);
-        let progress = self.options.progress;
-        let names = match &self.state.plan.directory {
-            None => Names::of(&self.state.plan),
-            Some(directory) => {
-                let of = (&self.state.plan, directory);
-                let running = start(of, &self.folder, place.as_ref(), progress)?;
-                if resolver::relays_kdc(&self.state.plan, &self.options) {
-                    self.resolver.relayed_kdc = running
-                        .addresses()
-                        .iter()
-                        .find(|it| it.0 == "kerberos")
-                        .map(|it| it.1);
-                }
-                self.controller = place.map(|it| Controller {
-                    running: running.clone(),
-                    station: it.station,
-                    network: it.network,
-                });
-                Names::behind(&self.state.plan, directory, Box::new(running))
-            }
-        };
-        self.state.outside = Outside::with(names).beside(&self.state.plan);
-        self.configure_resolvers()
-    }
-
-    /// Sends the result of a network name's directory operation to its resource host, and schedules
-    /// the name's next registration.
-    pub(super) fn send_name_result(
-        &mut self,
-        connection: ConnectionId,
-        node: NodeId,
-        resource: ResourceId,
-        serves: &mut Option<ResourceParameters>,
-    ) {
-        let again = self.state.outside.registered_again_after(resource);
-        let Some(outcome) = self.state.outside.take_report(resource) else {
-            return;
-        };
-        self.follow_network_names();
-        if let (Some(ResourceParameters::NetworkName { settings, .. }), Some(account)) =
-            (serves, &outcome.report.account)
-        {
-            settings.account.clone_from(account);
-        }
-        if !outcome.report.is_empty() {
-            let report = outcome.report;
-            self.do_later(
-                outcome.delay,
-                Later::NameReport {
-                    node,
-                    resource,
-                    report,
-                },
-            );
-        }
-        let waits = |(_, later): &(Timestamp, Later)| *later != Later::Register(connection);
-        self.later.retain(waits);
-        if let Some(after) = again {
-            self.do_later(after, Later::Register(connection));
-        }
-    }
-
-    pub(super) fn report_name(&mut self, node: NodeId, resource: ResourceId, report: NameReport) {
-        self.tell_hosts_of(node, &FromLab::Name { resource, report });
-    }
 }

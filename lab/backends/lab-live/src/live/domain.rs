@@ -1,113 +1,128 @@
-//! On nodes with virtual NICs, Network Name resources register in the lab's Active Directory ("the
-//! directory") by packets from the node's own adapters.
+//! The lab's domain as its machines use it: where its Active Directory ("the directory") answers,
+//! and how Network Name resources register there.
 //!
-//! A request of a resource host becomes a job on a thread in the node's network namespace. The host
-//! waits for its answer while the lab continues; when the job is done, the request is served as on
-//! any backend.
+//! If the nodes and the domain controller have virtual NICs, a request of a resource host becomes a
+//! *job*, which sends packets from a thread in the node's network namespace. The host waits for its
+//! answer while the lab continues; when the job is done, the request is served as on any backend.
 
-use std::path::{Path, PathBuf};
-use std::sync::Weak;
+use std::net::IpAddr;
+use std::path::PathBuf;
+use std::rc::Rc;
+use std::sync::Arc;
 use std::thread;
 
-use base::{NetworkId, NodeId, ResourceId, code};
-use lab_backend::Backend;
-use lab_environment::names::{Done, Job, Task};
-use lab_environment::net::Station;
+use base::NodeId;
+use lab_backend::LabState;
+use lab_environment::names::{Done, Names, Task};
+use lab_environment::net::{Networks, Station};
+use lab_environment::outside::Outside;
+use lab_file::model::Unsupported;
+use lab_plan::Plan;
 use rhs::outside::ToLab;
 use top::rcm::ResourceParameters;
 
-use super::Live;
-use super::directory::Running;
+use super::directory::{self, Place, Running};
+use super::history::Instance;
+use super::hosts::OpenResource;
 use super::input::{ConnectionId, Input};
+use super::nics::Nics;
 use super::packets::Packets;
+use super::resolver::{self, Resolver};
+use super::schedule::{Later, Schedule};
+use super::site::Site;
+use crate::LabError;
 
-/// The domain controller: the directory's services, and the machine of the lab on which they
-/// answer.
+/// The name services of a lab.
 #[derive(Debug)]
-pub(super) struct Controller {
-    pub(super) running: Running,
-    pub(super) station: Station,
-    /// The network that it listens on.
-    pub(super) network: NetworkId,
+pub(crate) struct Domain {
+    site: Rc<Site>,
+    pub(crate) resolver: Resolver,
+    /// Present while the directory listens in the network namespace of a machine. Without it,
+    /// network names send no packets, but call the directory's code directly.
+    controller: Option<Controller>,
 }
 
-/// The resource behind a connection from a resource host.
+/// The directory's services, and the machine on which they answer.
 #[derive(Debug)]
-pub(super) struct Holder {
-    pub(super) node: NodeId,
-    pub(super) resource: ResourceId,
-    pub(super) serves: Option<ResourceParameters>,
-    /// A token that exists as long as the connection does.
-    pub(super) host: Weak<()>,
+struct Controller {
+    running: Running,
+    place: Place,
 }
 
 /// A finished job, and the request that waits for it. The daily renewal of a name's registration
 /// has no request.
 #[derive(Debug)]
-pub(crate) struct Registered {
-    connection: ConnectionId,
-    request: Option<ToLab>,
+pub(crate) struct FinishedJob {
+    pub(super) connection: ConnectionId,
+    pub(super) request: Option<ToLab>,
     /// The job's result; absent if the machine had lost its network namespace.
-    done: Option<Done>,
+    pub(super) done: Option<Done>,
 }
 
-impl Live {
-    /// Starts a registration job for `request` or, if that is `None`, for a name's daily
-    /// registration. Returns whether the request has to wait for the job.
-    pub(super) fn send_packets(&mut self, id: ConnectionId, request: Option<&ToLab>) -> bool {
-        if self.controller.is_none() || request == Some(&ToLab::Works) {
-            return false;
+impl Domain {
+    pub(super) fn new(site: Rc<Site>) -> Self {
+        Self {
+            resolver: Resolver::new(site.clone()),
+            site,
+            controller: None,
         }
-        let Some((job, network)) = self
-            .holder_of_connection(id)
-            .and_then(|it| self.job(&it, request))
-        else {
-            return false;
-        };
-        let (inbox, request) = (self.sender.clone(), request.cloned());
-        thread::spawn(move || {
-            let done = run_in(&network, job);
-            let registered = Registered {
-                connection: id,
-                request,
-                done,
-            };
-            let _closing = inbox.send(Input::Registered(Box::new(registered)));
-        });
-        true
     }
 
-    /// Serves the request that has waited for a job.
-    pub(super) fn registered(&mut self, registered: Registered) {
-        let Registered {
-            connection,
-            request,
-            done,
-        } = registered;
-        let Some(done) = done else {
-            return request.map_or((), |_| self.refuse(connection, code::NETWORK_NOT_AVAILABLE));
+    /// Starts the services of the directory, once machines have their adapters.
+    pub(super) fn start(&mut self, state: &mut LabState, nics: &Nics) -> Result<(), LabError> {
+        let Site {
+            options, folder, ..
+        } = &*self.site;
+        let plan = &state.plan;
+        let place = place_of_controller(plan, nics);
+        if place.is_some() && plan.controllers.len() > 1 {
+            let backend = options.backend.label();
+            let what = Unsupported::SEVERAL_CONTROLLERS;
+            return Err(LabError::NotHere { backend, what });
+        }
+        let mut name_server = None;
+        let mut relayed_kdc = None;
+        let names = match &plan.directory {
+            None => Names::of(plan),
+            Some(directory) => {
+                let running =
+                    directory::start(plan, directory, folder, place.as_ref(), options.progress)?;
+                // Resolvers can only use port 53, so they cannot use a server whose port is shifted.
+                if directory.port_base.unwrap_or(0) == 0 {
+                    name_server = place.as_ref().map(|it| it.address);
+                }
+                if resolver::relays_kdc(plan, options) {
+                    relayed_kdc = running.address("kerberos");
+                }
+                self.controller = place.map(|place| Controller {
+                    running: running.clone(),
+                    place,
+                });
+                Names::behind(plan, directory, Box::new(running))
+            }
         };
-        let holder = self.holder_of_connection(connection);
-        if holder.is_none_or(|it| request.is_none() && it.serves.is_none()) {
-            return self.state.outside.names_mut().abandon(&done);
-        }
-        self.state.outside.names_mut().finish(done);
-        match request {
-            Some(request) => self.answer(connection, request, self.clock.mono()),
-            None => self.register_again(connection),
-        }
-        self.state.outside.names_mut().discard_result();
+        state.outside = Outside::with(names).beside(plan);
+        self.resolver.configure(plan, name_server, relayed_kdc)
     }
 
-    /// Handles the loss of a machine's network namespace. If the directory's sockets were in that
-    /// namespace, network names send no more packets, but call the directory's code directly.
+    /// Handles the loss of a machine's network namespace, and of any sockets of the directory there.
     pub(super) fn network_lost(&mut self, station: usize) {
         self.controller
-            .take_if(|it| usize::from(it.station.0) == station);
+            .take_if(|it| usize::from(it.place.station.0) == station);
     }
 
-    fn job(&mut self, holder: &Holder, request: Option<&ToLab>) -> Option<(Job, PathBuf)> {
-        let serves = holder.serves.as_ref();
+    /// Starts a job for `request` or, if that is `None`, for a name's daily registration. Returns
+    /// `None` if no job is needed. `namespace` finds the network namespace of a node.
+    pub(super) fn start_job(
+        &self,
+        connection: ConnectionId,
+        open: &OpenResource,
+        request: Option<&ToLab>,
+        state: &mut LabState,
+        namespace: impl FnOnce(NodeId, &Plan) -> Option<PathBuf>,
+    ) -> Option<()> {
+        let controller = self.controller.as_ref()?;
+        let serves = open.serves.as_ref();
         let (parameters, task) = match request {
             None => (serves?, Task::Again),
             Some(ToLab::Acquire(parameters)) => (parameters, Task::Online),
@@ -127,49 +142,99 @@ impl Live {
         let ResourceParameters::NetworkName { name, .. } = parameters else {
             return None;
         };
-        let sends_netbios = self.state.outside.names().answers_netbios(name);
-        let running = self.controller_for(holder.node)?.running.clone();
-        let domain = &self.state.plan.directory.as_ref()?.domain;
-        let services = Box::new(Packets::new(
-            running,
-            domain,
-            sends_netbios,
-            holder.host.clone(),
-        ));
-        let network = self.network_of(holder.node)?;
-        let (of, clocks) = ((holder.node, holder.resource), self.clocks());
-        let job = self.state.outside.job(
-            of,
+        let Instance { node, resource } = open.instance;
+        let sends_netbios = state.outside.names().answers_netbios(name);
+        let running = controller
+            .answers(node, &state.networks)
+            .then(|| controller.running.clone())?;
+        let domain = &state.plan.directory.as_ref()?.domain;
+        let packets = Packets::new(running, domain, sends_netbios, Arc::downgrade(&open.exists));
+        let namespace = namespace(node, &state.plan)?;
+        let job = state.outside.job(
+            (node, resource),
             (parameters, task),
-            (&self.state.networks, clocks),
-            services,
+            (&state.networks, self.site.clocks()),
+            Box::new(packets),
         );
-        Some((job, network))
+        let inbox = self.site.inbox.clone();
+        let request = request.cloned();
+        thread::spawn(move || {
+            // If the namespace is gone, give up rather than send from this computer's own network.
+            let done = rhs::enter(&namespace).ok().map(|()| job.run());
+            let finished = FinishedJob {
+                connection,
+                request,
+                done,
+            };
+            let _closing = inbox.send(Input::Registered(Box::new(finished)));
+        });
+        Some(())
     }
 
-    /// Returns the domain controller if a node's packets reach it and come back. Otherwise no
-    /// packets are sent, and the lab's model of the networks decides the result at once, as in the
-    /// simulator.
-    fn controller_for(&self, node: NodeId) -> Option<&Controller> {
-        let (controller, me) = (self.controller.as_ref()?, Station::from(node));
-        let networks = &self.state.networks;
-        let there = networks
-            .of(me)
-            .any(|it| networks.reaches(it, me, controller.station));
-        let back = networks.reaches(controller.network, controller.station, me);
-        (there && back).then_some(controller)
-    }
-
-    /// Returns the network namespace of a member.
-    fn network_of(&self, node: NodeId) -> Option<PathBuf> {
-        let own = self.sockets_of(node.index())?.namespace;
-        own.or_else(|| self.server(node)?.network())
+    /// Schedules the report of a network name's last operation in the directory, if there was one,
+    /// for its resource host, and the name's next registration.
+    pub(super) fn follow_up(
+        &mut self,
+        connection: ConnectionId,
+        open: &mut OpenResource,
+        state: &mut LabState,
+        schedule: &mut Schedule,
+    ) {
+        let Instance { node, resource } = open.instance;
+        let again = state.outside.registered_again_after(resource);
+        let Some(outcome) = state.outside.take_report(resource) else {
+            return;
+        };
+        let followed = self.resolver.follow_network_names(state);
+        self.site.report(state, followed);
+        let report = outcome.report;
+        if let Some(ResourceParameters::NetworkName { settings, .. }) = &mut open.serves
+            && let Some(account) = &report.account
+        {
+            settings.account.clone_from(account);
+        }
+        if !report.is_empty() {
+            schedule.add(
+                outcome.delay,
+                Later::NameReport {
+                    node,
+                    resource,
+                    report,
+                },
+            );
+        }
+        schedule.cancel(&Later::Register(connection));
+        if let Some(after) = again {
+            schedule.add(after, Later::Register(connection));
+        }
     }
 }
 
-/// Runs a job in a network namespace.
-fn run_in(network: &Path, job: Job) -> Option<Done> {
-    // If the namespace is gone, give up rather than send from this computer's own network.
-    rhs::enter(network).ok()?;
-    Some(job.run())
+impl Controller {
+    /// Returns whether a node's packets reach the controller and come back. Otherwise no packets
+    /// are sent, and the lab's model of the networks decides the result at once, as in the
+    /// simulator.
+    fn answers(&self, node: NodeId, networks: &Networks) -> bool {
+        let Place {
+            station, network, ..
+        } = self.place;
+        let node = Station::from(node);
+        networks
+            .of(node)
+            .any(|it| networks.reaches(it, node, station))
+            && networks.reaches(network, station, node)
+    }
+}
+
+/// Returns the location of the domain controller's machine, if it has adapters.
+fn place_of_controller(plan: &Plan, nics: &Nics) -> Option<Place> {
+    let name = plan.directory.as_ref()?.controllers.first()?;
+    let (machine, station) = plan.machines().zip(0..).find(|(it, _)| it.name == *name)?;
+    let (network, address) = *machine.adapters.first()?;
+    Some(Place {
+        station: Station(u8::try_from(station).ok()?),
+        network,
+        address: IpAddr::V4(address),
+        namespace: nics.sockets(station, plan)?.namespace?,
+    })
 }

@@ -10,13 +10,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use base::{DiskId, NodeId, NodeSet, Notice, ResourceId, Timestamp};
 use lab_backend::LabState;
 use lab_backend::checkers::{Change, Ended, Scene};
-use lab_backend::log::HoldEvent;
+use lab_backend::log::{HoldEvent, WorldEvent};
 use lab_environment::outside::Outside;
 use node::NodeSnapshot;
 use top::rcm::ResourceParameters;
 
 /// A resource on a node.
-pub(super) type Instance = (NodeId, ResourceId);
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Instance {
+    pub(crate) node: NodeId,
+    pub(crate) resource: ResourceId,
+}
 
 /// An event that these invariants' checkers need in chronological order.
 #[derive(Debug)]
@@ -48,6 +52,24 @@ pub(super) enum Event {
         disk: DiskId,
         holder: Option<NodeId>,
     },
+}
+
+impl Event {
+    /// Converts an event of a machine; `None` if the checkers do not need it.
+    pub(super) fn of(event: &WorldEvent, lab: &LabState) -> Option<Self> {
+        Some(match *event {
+            WorldEvent::PowerOff(node)
+            | WorldEvent::BugCheck(node, _)
+            | WorldEvent::ServiceKilled(node) => Self::Ended(node),
+            WorldEvent::Frozen(node) => {
+                let hung = lab.machine(node)?.hung;
+                Self::Paused { node, hung }
+            }
+            WorldEvent::Thawed(node) => Self::Resumed(node),
+            WorldEvent::IoHold(node, disk, event) => Self::IoHold(node, disk, event),
+            _ => return None,
+        })
+    }
 }
 
 /// The events of a lab in the order in which they happened.
@@ -93,8 +115,11 @@ impl History {
 
     /// Replays and checks the events up to this time.
     pub(super) fn check_until(&mut self, until: Timestamp, lab: &mut LabState) {
-        while let Some(first) = self.pending.first_entry().filter(|it| it.key().0 <= until) {
-            self.now = self.now.max(first.key().0);
+        while let Some(first) = self.pending.first_entry()
+            && let (at, _) = *first.key()
+            && at <= until
+        {
+            self.now = self.now.max(at);
             let event = first.remove();
             self.replay(event, lab);
         }
@@ -126,7 +151,7 @@ impl History {
                 self.set_paused(node, false, false);
                 self.check(&Change::Thawed { node }, lab);
             }
-            Event::Started(instance @ (node, resource), parameters) => {
+            Event::Started(instance @ Instance { node, resource }, parameters) => {
                 self.outside.serve(node, resource, &parameters);
                 self.served.insert(instance, parameters);
             }
@@ -159,11 +184,12 @@ impl History {
             true => nodes.with(node),
             false => nodes.without(node),
         };
-        (self.frozen, self.hung) = (set(self.frozen, frozen), set(self.hung, hung));
+        self.frozen = set(self.frozen, frozen);
+        self.hung = set(self.hung, hung);
     }
 
     fn ended(&mut self, node: NodeId, lab: &mut LabState) {
-        let own = self.served.keys().filter(|(on, _)| *on == node);
+        let own = self.served.keys().filter(|it| it.node == node);
         for instance in own.copied().collect::<Vec<_>>() {
             self.stopped(instance);
         }
@@ -177,14 +203,14 @@ impl History {
         }
     }
 
-    fn stopped(&mut self, instance @ (node, resource): Instance) {
+    fn stopped(&mut self, instance @ Instance { node, resource }: Instance) {
         if let Some(parameters) = self.served.remove(&instance) {
             self.outside.release(node, resource, &parameters);
             self.update_running(instance);
         }
     }
 
-    fn update_running(&mut self, instance @ (node, resource): Instance) {
+    fn update_running(&mut self, instance @ Instance { node, resource }: Instance) {
         let runs = self.served.contains_key(&instance) || self.with_processes.contains(&instance);
         self.outside.set_running(node, resource, runs);
     }
@@ -227,7 +253,10 @@ cluster: { name: C1, address: 10.0.0.100 }
 ";
 
     fn on(node: u8) -> Instance {
-        (NodeId::new(node).unwrap(), ResourceId(0))
+        Instance {
+            node: NodeId::new(node).unwrap(),
+            resource: ResourceId(0),
+        }
     }
 
     fn started(node: u8) -> Event {

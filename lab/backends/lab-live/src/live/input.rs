@@ -1,7 +1,10 @@
-//! The messages that a running lab receives from its threads. An incarnation is one run of a
-//! process, from its start to its exit.
+//! The messages that a running lab receives from its threads, and their queue. An incarnation is
+//! one run of a process, from its start to its exit.
 
+use std::collections::VecDeque;
 use std::os::unix::net::UnixStream;
+use std::sync::mpsc::Receiver;
+use std::time::Duration;
 
 use base::{DiskId, IoId, NodeId, RequestId, Timestamp};
 use bottom::share::ShareRequest;
@@ -12,7 +15,8 @@ use rhs::outside::ToLab;
 use runtime::telemetry::Record;
 use top::api::AdminReply;
 
-use super::reservations::Reserved;
+use super::domain::FinishedJob;
+use super::holders::Reserved;
 use crate::machine::MachineId;
 
 /// The id of a connection of a resource host.
@@ -48,7 +52,7 @@ pub(crate) enum Input {
     /// had reached the inbox.
     CaughtUp(ConnectionId, ToLab),
     /// A network name has finished its exchange with the lab's Active Directory.
-    Registered(Box<super::domain::Registered>),
+    Registered(Box<FinishedJob>),
     /// A resource host is gone.
     Gone(ConnectionId, Timestamp),
     /// An administrator's request was answered.
@@ -85,4 +89,55 @@ pub(crate) enum Input {
     TargetReady { place: usize, incarnation: u32 },
     /// An incarnation of an iSCSI target's process has ended.
     TargetEnded { place: usize, incarnation: u32 },
+}
+
+/// The receiving end of the lab's queue of inputs.
+#[derive(Debug)]
+pub(super) struct Inbox {
+    receiver: Receiver<Input>,
+    /// Inputs that were received while another was looked for, and are not handled yet.
+    put_aside: VecDeque<Input>,
+}
+
+impl Inbox {
+    pub(super) fn new(receiver: Receiver<Input>) -> Self {
+        Self {
+            receiver,
+            put_aside: VecDeque::new(),
+        }
+    }
+
+    /// Takes the oldest input that has arrived.
+    pub(super) fn take(&mut self) -> Option<Input> {
+        let aside = self.put_aside.pop_front();
+        aside.or_else(|| self.receiver.try_recv().ok())
+    }
+
+    /// Waits for a new input.
+    pub(super) fn wait(&self, timeout: Duration) -> Option<Input> {
+        self.receiver.recv_timeout(timeout).ok()
+    }
+
+    /// Takes the next [`Input::Holder`] that has arrived, ahead of its turn. Other inputs keep
+    /// their order.
+    pub(super) fn take_holder(&mut self) -> Option<(DiskId, Option<NodeId>)> {
+        loop {
+            match self.receiver.try_recv().ok()? {
+                Input::Holder(disk, holder) => return Some((disk, holder)),
+                other => self.put_aside.push_back(other),
+            }
+        }
+    }
+}
+
+#[test]
+fn a_holder_overtakes_other_inputs_and_they_keep_their_order() {
+    let (sender, receiver) = std::sync::mpsc::channel();
+    let mut inbox = Inbox::new(receiver);
+    sender.send(Input::Stop).unwrap();
+    sender.send(Input::Holder(DiskId(0), None)).unwrap();
+    sender.send(Input::Note(String::new())).unwrap();
+    assert_eq!(inbox.take_holder(), Some((DiskId(0), None)));
+    assert!(matches!(inbox.take(), Some(Input::Stop)));
+    assert!(matches!(inbox.take(), Some(Input::Note(_))));
 }

@@ -1,16 +1,21 @@
-//! Keeps the state of a lab's machines, and gives it back to a resumed lab.
+//! What a kept lab, whose data outlasts its daemon, stores about its machines, and how a resumed
+//! lab gets that back. A lab that is not kept stores nothing here.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::PathBuf;
+use std::rc::Rc;
 use std::sync::OnceLock;
 use std::sync::mpsc::Sender;
 
 use base::NodeId;
 use bottom::txlog::FileName;
 use durable::seal::Seal;
+use lab_backend::LabState;
+use lab_plan::Plan;
 
-use super::Live;
 use super::input::Input;
+use super::site::Site;
 use crate::LabError;
 use crate::kept::{self, Record, State, UpdateStep};
 
@@ -33,63 +38,88 @@ pub fn ask_to_stop() -> bool {
     true
 }
 
-impl Live {
+/// The state of a lab's keeping during one run of its daemon.
+#[derive(Debug)]
+pub(crate) struct Keeping {
+    site: Rc<Site>,
+    /// Whether the lab continues with the data of an earlier daemon.
+    pub(crate) is_resumed: bool,
+    /// The step of an update that this start is.
+    pub(crate) trial: Option<UpdateStep>,
+    /// The members that were resumed without a cluster database.
+    blank_members: BTreeSet<NodeId>,
+    pub(crate) is_asked_to_stop: bool,
+}
+
+impl Keeping {
+    pub(super) fn new(site: Rc<Site>, is_resumed: bool, trial: Option<UpdateStep>) -> Self {
+        Self {
+            site,
+            is_resumed,
+            trial,
+            blank_members: BTreeSet::new(),
+            is_asked_to_stop: false,
+        }
+    }
+
+    /// Returns whether a member was resumed with a cluster database that it cannot read.
+    pub(crate) fn is_damaged(&self, node: NodeId, state: &LabState) -> bool {
+        self.blank_members.contains(&node)
+            || (self.is_resumed && state.machine(node).is_some_and(|it| it.unreadable))
+    }
+
     /// Protects the lab's data from `gc`, and makes it outlast this process if the lab is kept.
-    pub(crate) fn begin_keeping(&self) -> Result<(), LabError> {
-        let (path, mark) = (self.folder.path(), self.folder.built());
-        if !self.options.keeps_data {
+    /// `ports` are the published ports of this computer, which a resumed lab takes again.
+    pub(super) fn begin(&self, state: &LabState, ports: Vec<u16>) -> Result<(), LabError> {
+        let folder = &self.site.folder;
+        let path = folder.path();
+        let mark = folder.built();
+        if !self.site.options.keeps_data {
             return fs::write(&mark, "").map_err(LabError::path("write to", &mark));
         }
-        for node in self.those(|it| !it.evicted).iter() {
-            self.keep_membership(node)?;
+        for node in state.those(|it| !it.evicted).iter() {
+            self.keep_membership(node, &state.plan)?;
         }
         durable::sync_all(path)
-            .and_then(|()| kept::seal_description(&self.folder))
+            .and_then(|()| kept::seal_description(folder))
             .and_then(|()| durable::write(&mark, b"kept"))
             .map_err(LabError::path("write to", path))?;
-        Record::update(&self.folder, |record| {
+        Record::update(folder, |record| {
             record.state = State::Started;
-            record.ports = self.ports.iter().map(|it| it.1.port.host.port()).collect();
+            record.ports = ports;
         })?;
-        INBOX.get_or_init(|| self.sender.clone());
+        INBOX.get_or_init(|| self.site.inbox.clone());
         Ok(())
     }
 
     /// Records that this step of an update has succeeded.
-    pub(crate) fn end_trial(&mut self) -> Result<(), LabError> {
+    pub(super) fn end_trial(&mut self) -> Result<(), LabError> {
         let next = (self.trial == Some(UpdateStep::Configure)).then_some(UpdateStep::Start);
-        Record::update(&self.folder, |it| it.trial = next)?;
+        Record::update(&self.site.folder, |it| it.trial = next)?;
         self.is_asked_to_stop |= next.is_some();
         self.trial = next;
-        self.update_ports();
         Ok(())
     }
 
-    /// Makes the lab end with its data, like one that is not kept.
-    pub(crate) fn end_keeping(&self) {
-        Record::discard(&self.folder);
-    }
-
-    fn node_file(&self, node: NodeId, name: &str) -> PathBuf {
-        let node = self.state.plan.names.of_node(node);
-        self.folder.node(&node).join(name)
+    fn node_file(&self, node: NodeId, name: &str, plan: &Plan) -> PathBuf {
+        self.site.folder.node(&plan.names.of_node(node)).join(name)
     }
 
     /// Records that a node of a kept lab has a cluster database.
-    pub(super) fn keep_membership(&self, node: NodeId) -> Result<(), LabError> {
-        let path = self.node_file(node, MEMBER);
-        if !self.options.keeps_data || path.exists() {
+    pub(super) fn keep_membership(&self, node: NodeId, plan: &Plan) -> Result<(), LabError> {
+        let path = self.node_file(node, MEMBER, plan);
+        if !self.site.options.keeps_data || path.exists() {
             return Ok(());
         }
         durable::write(&path, b"").map_err(LabError::path("write to", &path))
     }
 
     /// Records the release of a kept lab's node, which an upgrade may have changed.
-    pub(super) fn keep_release(&self, node: NodeId) -> Result<(), LabError> {
-        let path = self.node_file(node, RELEASE);
-        let release = self.state.machines[node.index()].version;
-        let planned = self.state.plan.members[node.index()].version;
-        if !self.options.keeps_data || (release == planned && !path.exists()) {
+    pub(super) fn keep_release(&self, node: NodeId, state: &LabState) -> Result<(), LabError> {
+        let path = self.node_file(node, RELEASE, &state.plan);
+        let release = state.machines[node.index()].version;
+        let planned = state.plan.members[node.index()].version;
+        if !self.site.options.keeps_data || (release == planned && !path.exists()) {
             return Ok(());
         }
         let written = Seal::write(Seal::Whole, &path, release.label().as_bytes());
@@ -98,22 +128,21 @@ impl Live {
 
     /// Reads which machines of a resumed lab are in the cluster, and their releases. The roles come
     /// with the first report of a member.
-    pub(super) fn resume_machines(&mut self) {
-        self.state.plan.expect_any_change();
-        for node in Vec::from_iter(self.servers.iter().map(|it| it.id)) {
+    pub(super) fn resume_machines(&mut self, state: &mut LabState) {
+        state.plan.expect_any_change();
+        for (member, machine) in state.plan.members.iter().zip(&mut state.machines) {
+            let file = |name| self.node_file(member.id, name, &state.plan);
             // `Kept::verify` has refused a file that holds no release.
-            let release = fs::read_to_string(self.node_file(node, RELEASE)).ok();
+            let release = fs::read_to_string(file(RELEASE)).ok();
             let release = release.and_then(|it| it.trim().parse().ok());
             // An eviction removes the database, and a spare server starts with an empty one.
-            let is_spare = self.state.plan.members[node.index()].spare.is_some();
-            let database = self.node_file(node, FileName::Hive.label()).metadata();
+            let is_spare = member.spare.is_some();
+            let database = file(FileName::Hive.label()).metadata();
             let length = database.ok().map(|it| it.len());
-            let is_member = self.node_file(node, MEMBER).exists()
-                || length.is_some_and(|it| it > 0 || !is_spare);
+            let is_member = file(MEMBER).exists() || length.is_some_and(|it| it > 0 || !is_spare);
             if is_member && length.is_none_or(|it| it == 0) {
-                self.blank_members.insert(node);
+                self.blank_members.insert(member.id);
             }
-            let machine = &mut self.state.machines[node.index()];
             machine.version = release.unwrap_or(machine.version);
             machine.evicted = !is_member;
         }

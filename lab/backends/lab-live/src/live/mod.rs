@@ -4,9 +4,11 @@
 //! (cluster services and iSCSI targets), injects faults, and reports the nodes' states, the holders
 //! of the disks' reservations, and the addresses and names that resources provide. As with real
 //! machines, the end of one part ends no other.
+//!
+//! [`Live`] only coordinates. This file builds a lab and takes it down, `events` passes inputs and
+//! due actions to the parts, `backend` implements what scenarios ask for, and `stopping` stops a
+//! kept lab in order. Every other module is a part that owns its state, and does not know [`Live`].
 
-mod administered;
-mod assembly;
 mod backend;
 mod booting;
 mod catch_up;
@@ -18,25 +20,20 @@ mod domain;
 mod events;
 mod fabric;
 mod failures;
-mod faults;
 mod history;
 mod holders;
 mod hosts;
 mod input;
-mod inspect;
 mod keeping;
 mod machines;
 pub(crate) mod nics;
 mod options;
-mod others;
-mod outside;
 mod own_disks;
 mod packets;
 mod processes;
 mod publishing;
 mod request_queue;
 mod requests;
-mod reservations;
 pub(crate) mod resolver;
 mod schedule;
 mod server;
@@ -46,103 +43,92 @@ mod stopping;
 mod targets;
 mod watchers;
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::cell::Cell;
+use std::collections::VecDeque;
 use std::fs;
-use std::sync::mpsc::{self, Receiver, Sender};
+use std::rc::Rc;
+use std::sync::mpsc::{self, Sender};
 
 use admin_server::{Call, access};
-use assembly::{connect, machines, mount_log, state};
-use base::{DiskId, NodeId, RequestId, Timestamp};
-use checkers::Checks;
-use fabric::Fabric;
-use faults::LunFaults;
-use hosts::Connection;
-use input::{ConnectionId, Input};
-use lab_backend::LabState;
+use base::NodeId;
+use lab_backend::log::WorldEvent;
+use lab_backend::{Backend as _, Due, LabState, MachineState, io_hold};
 use lab_plan::Plan;
-use nics::Nic;
 use runtime::Clock;
-use server::Server;
-use setup::{begin, begin_again, lock_again, make_folder};
-use targets::TargetProcess;
 
+use self::booting::Boots;
+use self::checkers::Checks;
+use self::commands::Commands;
+use self::domain::Domain;
+use self::fabric::Fabric;
+use self::failures::Failures;
+use self::hosts::Hosts;
+use self::input::{Inbox, Input};
+use self::keeping::Keeping;
+use self::machines::Machines;
+use self::nics::Nics;
+use self::own_disks::OwnDisks;
+use self::publishing::Ports;
+use self::requests::Requests;
+use self::schedule::{Later, Schedule};
+use self::server::{Server, Start};
+use self::site::Site;
+use self::targets::{ArrayParts, Targets};
+use self::watchers::Watchers;
 use crate::gate::{self, Gate};
 use crate::kept::{Record, UpdateStep};
-use crate::ledger::{Ledger, LedgerEntry};
+use crate::ledger::Ledger;
 use crate::load::LoadMonitor;
-use crate::machine::{Machine, MachineFactory};
+use crate::machine::MachineFactory;
+use crate::mounts::{self, Mounts};
 use crate::part_logs::Cutter;
-use crate::ports::Published;
 use crate::wanted::Wanted;
-use crate::{LabError, LabFolder, external, requirements};
+use crate::{LabError, LabFolder, external};
 
+pub(crate) use booting::BootState;
 pub(crate) use keeping::RELEASE;
 pub use keeping::ask_to_stop;
 pub use options::{Backend, LiveOptions};
 pub(crate) use publishing::ports_of;
-use schedule::Later;
 pub(crate) use setup::write_scripts;
 pub(crate) use stopping::longest_stop;
 pub(crate) use targets::{disk_file, iqn, lay_out};
-use watchers::Watcher;
-
-/// The machine of a storage array and, if the lab does not run the array's target, that external
-/// array.
-type ArrayParts = (Box<dyn Machine>, Option<external::Array>);
 
 /// A lab on the wall clock.
+// Fields are dropped in this order, after `drop` has ended all processes. The directory, whose
+// services write to the lab's folder, is dropped while the lock is still held.
 #[derive(Debug)]
 pub struct Live {
     state: LabState,
-    options: LiveOptions,
-    folder: LabFolder,
+    site: Rc<Site>,
     ledger: Ledger,
-    clock: Clock,
-    inbox: Receiver<Input>,
-    /// Inputs that were taken from `inbox` while another was looked for, and are not handled yet.
-    put_aside: VecDeque<Input>,
-    sender: Sender<Input>,
-    servers: Vec<Server>,
-    /// Machines that are not members, in the order of their station numbers on the lab's switch.
-    others: Vec<Box<dyn Machine>>,
-    nics: Vec<Nic>,
-    watchers: Vec<Watcher>,
-    targets: Vec<TargetProcess>,
-    machines: Box<dyn MachineFactory>,
+    inbox: Inbox,
+    schedule: Schedule,
+    pub(crate) machines: Machines,
+    nics: Nics,
+    watchers: Watchers,
+    pub(crate) targets: Targets,
+    factory: Box<dyn MachineFactory>,
     fabric: Fabric,
-    resolver: resolver::Resolver,
-    controller: Option<domain::Controller>,
-    connections: BTreeMap<ConnectionId, Connection>,
-    /// The faults of each LUN as last sent to its target.
-    applied_lun_faults: BTreeMap<DiskId, LunFaults>,
-    holders: BTreeMap<DiskId, Option<NodeId>>,
-    /// Requests that are being retried, and that an earlier attempt may already have executed.
-    may_be_done: BTreeSet<RequestId>,
-    later: Vec<(Timestamp, Later)>,
-    checks: Checks,
-    calls: VecDeque<Call>,
-    /// The client that waits for the end of the lab.
-    until_gone: Option<Sender<admin_api::Response>>,
+    pub(crate) domain: Domain,
+    hosts: Hosts,
+    requests: Requests,
+    pub(crate) checks: Checks,
+    /// The requests of clients that the daemon has not taken yet, oldest first.
+    pub(crate) calls: VecDeque<Call>,
+    /// The channel of a client that waits for the end of the lab. Its closing tells the client that
+    /// the lab is gone.
+    pub(crate) until_gone: Option<Sender<admin_api::Response>>,
     /// The lock file, held as long as this process runs the lab.
     _lock: fs::File,
-    commands: commands::Commands,
-    boots: booting::Boots,
-    own_disks: own_disks::OwnDisks,
-    ports: Vec<(publishing::Publisher, Published)>,
-    /// The failures of the resources' programs, oldest first.
-    failures: Vec<failures::Reported>,
+    pub(crate) commands: Commands,
+    pub(crate) boots: Boots,
+    own_disks: OwnDisks,
+    pub(crate) ports: Ports,
+    failures: Failures,
     /// The service that mounts the file systems of clustered disks; absent if no disk is mounted.
-    mounts: Option<crate::mounts::Mounts>,
-    /// Whether a daemon keeps the lab running and serves its socket; false for a lab that only
-    /// plays a scenario.
-    is_kept: bool,
-    /// Whether the lab continues with the data of an earlier daemon.
-    pub(crate) is_resumed: bool,
-    /// The step of an update that this start is.
-    pub(crate) trial: Option<UpdateStep>,
-    /// The members that were resumed without a cluster database.
-    pub(crate) blank_members: BTreeSet<NodeId>,
-    pub(crate) is_asked_to_stop: bool,
+    mounts: Option<Mounts>,
+    pub(crate) keeping: Keeping,
     /// The lab's tracing span, entered while the lab exists, on the thread that drives the lab.
     _span: tracing::span::EnteredSpan,
     _cutter: Cutter,
@@ -157,10 +143,10 @@ impl Live {
     /// This version or backend cannot build the lab, or a system call fails.
     pub fn build(mut plan: Plan, text: &str, options: LiveOptions) -> Result<Self, LabError> {
         let folder = LabFolder::new(&options.root)?;
-        prepare(&mut plan, &options, &folder)?;
+        setup::prepare(&mut plan, &options, &folder)?;
         let gate = Gate::of(&folder);
-        make_folder(&folder, &gate)?;
-        let begun = begin(&plan, text, &options, &folder, gate);
+        setup::make_folder(&folder, &gate)?;
+        let begun = setup::begin(&plan, text, &options, &folder, gate);
         let built = begun.and_then(|it| Self::build_in(plan, options, folder.clone(), it, false));
         built.inspect_err(|_| gate::end(&folder))
     }
@@ -175,9 +161,9 @@ impl Live {
         options: LiveOptions,
         folder: LabFolder,
     ) -> Result<Self, LabError> {
-        let lock = lock_again(&folder)?;
-        let built = begin_again(&folder, Gate::of(&folder)).and_then(|ledger| {
-            prepare(&mut plan, &options, &folder)?;
+        let lock = setup::lock_again(&folder)?;
+        let built = setup::begin_again(&folder, Gate::of(&folder)).and_then(|ledger| {
+            setup::prepare(&mut plan, &options, &folder)?;
             let lock = lock.try_clone().map_err(LabError::system("cannot lock"))?;
             let lab = Self::build_in(plan, options, folder.clone(), (lock, ledger), true)?;
             lab.begin_keeping().map(|()| lab)
@@ -195,99 +181,140 @@ impl Live {
         let span = tracing::info_span!("lab", name = plan.lab, uid = %folder.uid()).entered();
         let external = external::check(&plan, &folder, options.progress)?;
         let trial = Record::read(&folder)?.and_then(|it| it.trial);
-        let (sender, inbox) = mpsc::channel();
+        let (sender, receiver) = mpsc::channel();
         let clock = Clock::start().at_speed(options.speed);
-        let checks = Checks::new(plan.members.len());
-        let (networks, fabric) = connect(&plan, &folder, &options, clock, &sender)?;
-        let mounts = crate::mounts::start(&plan, &folder, &mut ledger, clock, mount_log(&sender))?;
-        let own_disks =
-            own_disks::OwnDisks::create(&plan, &folder, &mut ledger, options.keeps_data)?;
-        let mut machines = machines(&options, &plan, &folder, &sender)?;
-        let mut wanted = Wanted::all(&plan, &folder, &options)?;
-        let mut made = machines.make(&folder, &mut wanted, &mut ledger)?;
+        let checks = Checks::new(&plan, &folder, clock);
+        let site = Rc::new(Site {
+            options,
+            folder,
+            clock,
+            inbox: sender.clone(),
+            has_daemon: Cell::new(false),
+        });
+        let folder = &site.folder;
+        let (networks, fabric) = setup::connect(&plan, &site)?;
+        let log = move |text| drop(sender.send(Input::Note(text)));
+        let mounts = mounts::start(&plan, folder, &mut ledger, clock, log)?;
+        let own_disks = OwnDisks::create(site.clone(), &plan, &mut ledger)?;
+        let mut factory = setup::machine_factory(&plan, &site)?;
+        let mut wanted = Wanted::all(&plan, folder, &site.options)?;
+        let mut made = factory.make(folder, &mut wanted, &mut ledger)?;
         let mut arrays = made.split_off(plan.members.len().min(made.len()));
         let others = arrays.split_off(plan.arrays.len().min(arrays.len()));
         let servers = plan.members.iter().zip(made);
-        let servers = servers.map(|(member, machine)| Server::new(member, machine, &folder));
+        let servers = servers.map(|(member, machine)| Server::new(member, machine, folder));
         let mut lab = Self {
             load: LoadMonitor::start(),
             _cutter: Cutter::start(folder.path().join("logs")),
-            servers: servers.collect::<Result<_, _>>()?,
-            state: state(plan, networks, &options, clock),
-            options,
-            folder,
+            machines: Machines {
+                servers: servers.collect::<Result<_, _>>()?,
+                others,
+            },
+            state: setup::state(plan, networks, &site),
             ledger,
-            clock,
-            inbox,
-            put_aside: VecDeque::new(),
-            sender,
-            others,
-            nics: Vec::new(),
-            watchers: Vec::new(),
-            targets: Vec::new(),
-            machines,
+            inbox: Inbox::new(receiver),
+            schedule: Schedule::new(clock),
+            nics: Nics::new(site.clone()),
+            watchers: Watchers::new(site.clone()),
+            targets: Targets::new(site.clone()),
+            factory,
             fabric,
-            resolver: resolver::Resolver::default(),
-            controller: None,
-            connections: BTreeMap::new(),
-            applied_lun_faults: BTreeMap::new(),
-            holders: BTreeMap::new(),
-            may_be_done: BTreeSet::new(),
-            later: Vec::new(),
+            domain: Domain::new(site.clone()),
+            hosts: Hosts::default(),
+            requests: Requests::new(site.clone()),
             checks,
             calls: VecDeque::new(),
             until_gone: None,
             _lock: lock,
-            commands: commands::Commands::default(),
-            failures: Vec::new(),
-            boots: booting::Boots::default(),
-            ports: Vec::new(),
+            commands: Commands::new(site.clone()),
+            boots: Boots::new(site.clone()),
             own_disks,
+            ports: Ports::new(site.clone()),
+            failures: Failures::default(),
             mounts,
-            is_kept: false,
-            is_resumed,
-            trial,
-            blank_members: BTreeSet::new(),
-            is_asked_to_stop: false,
+            keeping: Keeping::new(site.clone(), is_resumed, trial),
             _span: span,
+            site,
         };
         lab.start_parts(arrays.into_iter().zip(external).collect(), &wanted)
             .map(|()| lab)
     }
 
-    /// Starts the NICs, the Active Directory, the targets (on the machines in `arrays`) and the
-    /// nodes.
+    /// Starts the parts, each after those that it needs, and last the cluster services.
     fn start_parts(&mut self, arrays: Vec<ArrayParts>, wanted: &[Wanted]) -> Result<(), LabError> {
-        if self.is_resumed {
-            self.resume_machines();
+        let Self { state, ledger, .. } = self;
+        if self.keeping.is_resumed {
+            self.keeping.resume_machines(state);
         }
-        self.own_disks.power_on_all()?;
-        self.start_nics()?;
-        self.start_directory()?;
-        self.start_targets(arrays)?;
-        self.start_portals()?;
-        if self
-            .state
-            .plan
-            .arrays
-            .iter()
-            .any(|it| it.external.is_some())
-        {
+        for station in 0..state.plan.machines().count() {
+            self.own_disks.power_on(station, &state.plan)?;
+        }
+        self.nics
+            .start_machines(&state.plan, &self.machines, &self.fabric, ledger)?;
+        self.domain.start(state, &self.nics)?;
+        self.targets
+            .start(arrays, &state.plan, self.factory.as_mut(), ledger)?;
+        self.nics.start_arrays(&self.targets, ledger)?;
+        if state.plan.arrays.iter().any(|it| it.external.is_some()) {
             // The `reservation` checker needs the target's log of reservations, which an external
             // array lacks.
-            self.state.checkers.keep(|name| name != "reservation");
+            state.checkers.keep(|name| name != "reservation");
         }
-        self.publish_ports()?;
-        if self.trial != Some(UpdateStep::Configure) {
-            self.boot_all(wanted)?;
+        self.ports.publish(&state.plan)?;
+        self.update_ports();
+        if self.keeping.trial != Some(UpdateStep::Configure) {
+            self.boots
+                .boot_all(wanted, &self.state.plan, !self.keeping.is_resumed)?;
         }
-        self.start_all()
+        self.start_services()
+    }
+
+    /// Starts the cluster services of the members that depend on no other machine. The rest wait
+    /// until the services that they depend on have started; this schedules the timeouts of those
+    /// waits.
+    fn start_services(&mut self) -> Result<(), LabError> {
+        for member in &self.state.plan.members {
+            if let Some(timeout) = member.health_timeout {
+                self.schedule
+                    .add(timeout, Later::Due(member.id, Due::NotHealthy));
+            }
+        }
+        for node in self.those(MachineState::starts_with_lab).iter() {
+            self.start_service(node)?;
+        }
+        lab_backend::machines::start_waiting(self);
+        Ok(())
+    }
+
+    /// Starts a new incarnation (run) of a node's cluster service.
+    fn start_service(&mut self, node: NodeId) -> Result<(), LabError> {
+        self.keeping.keep_release(node, &self.state)?;
+        let LabState { plan, machines, .. } = &mut self.state;
+        let start = Start {
+            site: &self.site,
+            nic: self
+                .nics
+                .sockets(node.index(), plan)
+                .map(|it| it.arguments()),
+            portals: self.targets.first_portals(plan),
+            names: &plan.names.nodes,
+        };
+        let server = &mut self.machines.servers[node.index()];
+        let what = format!("node {}", server.name);
+        self.ledger
+            .start_process(what, || server.start(&mut machines[node.index()], &start))?;
+        self.record(WorldEvent::ServiceStarted(node));
+        if !self.scripts.resources().is_empty() {
+            self.machines.tell_faults(node, &self.state);
+        }
+        io_hold::update_paths(self);
+        Ok(())
     }
 
     /// Returns the lab's folder.
     #[must_use]
     pub fn folder(&self) -> &LabFolder {
-        &self.folder
+        &self.site.folder
     }
 
     /// Makes the lab accept requests, for [`crate::serve`].
@@ -295,98 +322,44 @@ impl Live {
     /// # Errors
     /// When its socket cannot be made.
     pub fn listen(&mut self) -> Result<(), LabError> {
-        self.is_kept = true;
-        self.serve_captures()?;
-        self.listen_at(access::SOCKET)
+        self.site.has_daemon.set(true);
+        self.nics.serve_captures(&self.plan, &self.fabric)?;
+        self.site.listen_at(access::SOCKET)
     }
 
-    fn listen_at(&self, socket: &str) -> Result<(), LabError> {
-        let socket = self.folder.socket(socket)?;
-        let sender = self.sender.clone();
-        let accept = move |call| sender.send(Input::Call(call)).is_ok();
-        access::listen(&socket, accept).map_err(LabError::path("listen at", &socket))
+    /// Protects the lab's data from `gc`, and makes it outlast this process if the lab is kept.
+    pub(crate) fn begin_keeping(&self) -> Result<(), LabError> {
+        self.keeping.begin(&self.state, self.ports.numbers())
     }
 
-    /// Takes the oldest request that has not been handled.
-    pub(crate) fn next_call(&mut self) -> Option<Call> {
-        self.calls.pop_front()
+    /// Records that this step of an update has succeeded.
+    pub(crate) fn end_trial(&mut self) -> Result<(), LabError> {
+        self.keeping.end_trial().map(|()| self.update_ports())
     }
 
-    /// Holds a client's channel open until the lab is removed, so that the channel's closing tells
-    /// the client that the lab is gone.
-    pub(crate) fn keep_until_gone(&mut self, answers: Sender<admin_api::Response>) {
-        self.until_gone = Some(answers);
-    }
-
-    /// Returns the process id of a node's cluster service.
-    pub(crate) fn process_of(&self, node: NodeId) -> Option<u32> {
-        self.machine(node).filter(|machine| machine.runs)?;
-        self.server(node)?.pid()
-    }
-
-    /// Returns the name of a node's container.
-    pub(crate) fn container_of(&self, node: NodeId) -> Option<&str> {
-        self.server(node).and_then(Server::container)
-    }
-
-    /// Returns the address at which this computer reaches the target of a disk.
-    pub(crate) fn portal_of(&self, disk: &lab_plan::Disk) -> Option<std::net::SocketAddr> {
-        let target = self.targets.get(disk.array)?;
-        Some(target.reach().from_here)
-    }
-
-    /// Returns the iSCSI name of a disk's target.
-    pub(crate) fn target_name_of(&self, disk: &lab_plan::Disk) -> Option<String> {
-        self.state.plan.arrays.get(disk.array).map(iqn)
+    fn update_ports(&self) {
+        self.ports.update(self, self.keeping.trial.is_some());
     }
 
     /// Ends everything but the nodes, and removes what it has created, except the data of a kept
     /// lab.
     fn take_down(&mut self) -> Result<(), LabError> {
-        self.boots.running.clear();
+        self.boots.clear();
         self.ports.clear();
         self.targets.clear();
         self.watchers.clear();
-        self.others.clear();
+        self.machines.others.clear();
         self.nics.clear();
         self.own_disks.clear();
-        crate::remove::end(&self.folder)
+        crate::remove::end(self.folder())
     }
-
-    fn start_targets(&mut self, machines: Vec<ArrayParts>) -> Result<(), LabError> {
-        let lab = targets::Lab {
-            plan: &self.state.plan,
-            folder: &self.folder,
-            inbox: &self.sender,
-            environment: &self.options.environment,
-        };
-        for (place, (array, machine)) in self.state.plan.arrays.iter().zip(machines).enumerate() {
-            let what = format!("target {}", array.name);
-            let made_by = self.machines.as_mut();
-            let start = || Ok(TargetProcess::start(&lab, place, machine, made_by));
-            let started = self.ledger.enter(&LedgerEntry::Process { what }, start);
-            let started = started.map_err(LabError::system("cannot write the ledger"))?;
-            self.targets.push(started?);
-        }
-        Ok(())
-    }
-}
-
-/// Checks that a lab can run here, and completes its plan.
-fn prepare(plan: &mut Plan, options: &LiveOptions, folder: &LabFolder) -> Result<(), LabError> {
-    requirements::check(plan, options.backend, &options.program, folder.path())?;
-    rhs::family::adopt();
-    if !plan.programs.scripts.is_empty() {
-        plan.programs.lab_directory = Some(folder.scripts());
-    }
-    Ok(())
 }
 
 impl Drop for Live {
     fn drop(&mut self) {
-        self.servers.clear();
+        self.machines.servers.clear();
         gate::warn_if_not_removed(self.take_down());
-        gate::forget(&self.folder);
+        gate::forget(self.folder());
         self.until_gone = None;
     }
 }

@@ -9,33 +9,206 @@ use std::ffi::OsString;
 use std::fs::{self, File};
 use std::io::{BufRead, BufReader};
 use std::net::SocketAddr;
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdout, Stdio};
+use std::rc::Rc;
 use std::sync::mpsc::{self, Receiver, Sender};
 use std::thread;
 use std::time::Duration;
 
-use base::NodeId;
-use lab_backend::Backend;
+use lab_plan::Plan;
 use rhs::family;
 use rustix::process::{Pid, Signal, kill_process_group};
 
-use super::Live;
-use super::fabric::STATIONS_MAX;
+use super::fabric::{Fabric, STATIONS_MAX};
 use super::input::Input;
-use super::schedule::Later;
-use crate::ledger::LedgerEntry;
+use super::machines::Machines;
+use super::site::Site;
+use super::targets::Targets;
+use crate::ledger::Ledger;
 use crate::machine::{Activity, array_machine};
-use crate::{Capture, LabError, LabFolder, every_machine, part_logs};
+use crate::nic_start::adapter_names;
+use crate::{Capture, LabError, LabFolder, part_logs};
 
 /// How long an agent may take to create its adapters.
 const START_MAX: Duration = Duration::from_secs(60);
-/// The delay before the agent of a machine that is not a member is restarted after it has died.
-const RESTART: Duration = Duration::from_secs(1);
+
+/// The agents that the lab starts itself, by station number: first those of machines, and then
+/// those of arrays. There are none without virtual NICs, or if containers bring their own.
+#[derive(Debug)]
+pub(super) struct Nics {
+    site: Rc<Site>,
+    agents: Vec<Agent>,
+}
+
+impl Nics {
+    pub(super) fn new(site: Rc<Site>) -> Self {
+        let agents = Vec::new();
+        Self { site, agents }
+    }
+
+    /// Gives every machine its adapters.
+    pub(super) fn start_machines(
+        &mut self,
+        plan: &Plan,
+        machines: &Machines,
+        fabric: &Fabric,
+        ledger: &mut Ledger,
+    ) -> Result<(), LabError> {
+        let Site {
+            options, folder, ..
+        } = &*self.site;
+        if !options.expose_tun {
+            return Ok(());
+        }
+        if plan.array_station(plan.arrays.len()) > usize::from(STATIONS_MAX) {
+            let why = format!("a lab can have {STATIONS_MAX} machines and arrays with adapters");
+            return Err(LabError::NoAdapters(why));
+        }
+        if let Some(capture) = &options.capture {
+            capture.start(adapter_names(plan));
+            fabric.record(capture.clone());
+        }
+        if options.has_own_networks() {
+            // Containers are created with their adapters.
+            let mut stations = 0..plan.machines().count();
+            return stations.try_for_each(|it| self.find_network(it, plan, machines).map(drop));
+        }
+        for (station, machine) in plan.machines().enumerate() {
+            self.agents
+                .push(Agent::new(&machine.name, station, folder)?);
+        }
+        self.start(0..self.agents.len(), ledger)
+    }
+
+    /// Gives every storage array its adapters, once its iSCSI target listens.
+    pub(super) fn start_arrays(
+        &mut self,
+        targets: &Targets,
+        ledger: &mut Ledger,
+    ) -> Result<(), LabError> {
+        let folder = &self.site.folder;
+        let first = self.agents.len();
+        for (station, target) in (first..).zip(targets.all()).filter(|_| first > 0) {
+            let name = array_machine(&target.name);
+            let mut agent = Agent::new(&name, station, folder)?;
+            agent.arguments = array_arguments(folder, &name, target.reach.from_nodes)?;
+            self.agents.push(agent);
+        }
+        self.start(first..self.agents.len(), ledger)
+    }
+
+    /// Starts the agents of these stations, and waits until they are ready.
+    pub(super) fn start(
+        &mut self,
+        stations: Range<usize>,
+        ledger: &mut Ledger,
+    ) -> Result<(), LabError> {
+        let mut starting = Vec::new();
+        for agent in &mut self.agents[stations] {
+            let what = format!("adapters and network namespace of {}", agent.name);
+            let readiness = ledger.start_process(what, || agent.start(&self.site))?;
+            starting.push((agent, readiness));
+        }
+        starting
+            .iter()
+            .try_for_each(|(agent, readiness)| agent.wait(readiness, &self.site.folder))
+    }
+
+    /// Lets `looksalive capture` read the frames of the virtual NICs, if there are any.
+    pub(super) fn serve_captures(&self, plan: &Plan, fabric: &Fabric) -> Result<(), LabError> {
+        if self.site.options.expose_tun {
+            let socket = self.site.folder.capture_socket()?;
+            let capture = Capture::serve(&socket, adapter_names(plan));
+            fabric.record(capture.map_err(LabError::path("listen at", &socket))?);
+        }
+        Ok(())
+    }
+
+    /// Links the network namespace of a non-member's container into the lab's folder, for the
+    /// clients and services that run in that namespace; returns whether the link has changed. A
+    /// rootless container engine's namespaces cannot be entered: then the lab simulates those
+    /// clients, and the lab's Active Directory stays on loopback.
+    pub(super) fn find_network(
+        &self,
+        station: usize,
+        plan: &Plan,
+        machines: &Machines,
+    ) -> Result<bool, LabError> {
+        let Some((machine, name)) = machines.other(station).zip(plan.machine_name(station)) else {
+            return Ok(false);
+        };
+        let network = match machine.network() {
+            Some(network) => network,
+            None if machine.activity() != Activity::None => return Ok(false),
+            None => return Err(LabError::process(name, "it has no network")),
+        };
+        let at = self.site.folder.namespace(name);
+        if fs::read_link(&at).is_ok_and(|known| known == network) {
+            return Ok(false);
+        }
+        let inside = network.clone();
+        let entered = thread::spawn(move || rhs::enter(&inside)).join();
+        if !matches!(entered, Ok(Ok(()))) {
+            return Ok(false);
+        }
+        link(&network, &at)?;
+        Ok(true)
+    }
+
+    /// Returns whether a station has an agent that does not run.
+    pub(super) fn is_stopped(&self, station: usize) -> bool {
+        self.agents
+            .get(station)
+            .is_some_and(|it| it.child.is_none())
+    }
+
+    /// Stops an agent, which removes its machine's adapters and addresses.
+    pub(super) fn stop(&mut self, station: usize) {
+        if let Some(agent) = self.agents.get_mut(station) {
+            agent.stop();
+        }
+    }
+
+    pub(super) fn clear(&mut self) {
+        self.agents.clear();
+    }
+
+    pub(super) fn set_frozen(&self, station: usize, frozen: bool) {
+        if let Some(child) = self.agents.get(station).and_then(|it| it.child.as_ref()) {
+            signal(child, if frozen { Signal::STOP } else { Signal::CONT });
+        }
+    }
+
+    /// Cleans up after an agent that has ended, and returns its machine's name; `None` if the lab
+    /// has stopped that incarnation itself.
+    pub(super) fn on_end(&mut self, station: usize, incarnation: u32) -> Option<&str> {
+        let agent = self
+            .agents
+            .get_mut(station)
+            .filter(|it| it.incarnation == incarnation)?;
+        agent.stop();
+        Some(&agent.name)
+    }
+
+    /// Returns the sockets of a machine's agent, if it has virtual NICs.
+    pub(super) fn sockets(&self, station: usize, plan: &Plan) -> Option<Sockets> {
+        if !self.site.options.has_own_networks() {
+            return self.agents.get(station).map(|it| it.sockets.clone());
+        }
+        let mut sockets = Sockets::of(&self.site.folder, station).ok()?;
+        // Only non-members have a link to their namespace, because the lab starts their clients and
+        // services outside the container and moves them into the namespace.
+        let link = self.site.folder.namespace(plan.machine_name(station)?);
+        sockets.namespace = link.is_symlink().then_some(link);
+        Some(sockets)
+    }
+}
 
 /// The agent of one machine.
 #[derive(Debug)]
-pub(super) struct Nic {
+struct Agent {
     name: String,
     station: usize,
     child: Option<Child>,
@@ -93,8 +266,8 @@ fn serve(folder: &LabFolder, name: &str, more: &[OsString]) -> Result<Vec<OsStri
 /// An agent's sockets, and the path of its machine's network namespace.
 #[derive(Clone, Debug)]
 pub(super) struct Sockets {
-    pub(super) node: PathBuf,
-    pub(super) addresses: PathBuf,
+    node: PathBuf,
+    addresses: PathBuf,
     /// The path of the machine's network namespace; `None` if the machine's processes already start
     /// in that namespace.
     pub(super) namespace: Option<PathBuf>,
@@ -134,7 +307,7 @@ struct Readiness {
     log_length: u64,
 }
 
-impl Nic {
+impl Agent {
     fn new(name: &str, station: usize, folder: &LabFolder) -> Result<Self, LabError> {
         let namespace = folder.namespace(name);
         let sockets = Sockets {
@@ -152,17 +325,13 @@ impl Nic {
         })
     }
 
-    fn start(
-        &mut self,
-        program: &Path,
-        folder: &LabFolder,
-        inbox: &Sender<Input>,
-    ) -> Result<Readiness, LabError> {
+    fn start(&mut self, site: &Site) -> Result<Readiness, LabError> {
+        let folder = &site.folder;
         let log = folder.log(&self.name);
         let errors = File::options().create(true).append(true).open(&log);
         let errors = errors.map_err(LabError::path("write to", &log))?;
         let log_length = errors.metadata().map_or(0, |it| it.len());
-        let mut command = crate::local::bound_to_this(program);
+        let mut command = crate::local::bound_to_this(&site.options.program);
         command
             .args(&self.arguments)
             .arg("--own-namespace")
@@ -178,10 +347,11 @@ impl Nic {
         let (ready, signal) = mpsc::channel();
         if let Some(stdout) = child.stdout.take() {
             watch(
-                (self.station, self.incarnation),
+                self.station,
+                self.incarnation,
                 stdout,
                 ready,
-                inbox.clone(),
+                site.inbox.clone(),
             );
         }
         let namespace = format!("/proc/{}/ns/net", child.id());
@@ -208,15 +378,9 @@ impl Nic {
         self.incarnation = self.incarnation.wrapping_add(1);
         let _absent = fs::remove_file(&self.namespace);
     }
-
-    fn set_frozen(&self, frozen: bool) {
-        if let Some(child) = &self.child {
-            signal(child, if frozen { Signal::STOP } else { Signal::CONT });
-        }
-    }
 }
 
-impl Drop for Nic {
+impl Drop for Agent {
     fn drop(&mut self) {
         self.stop();
     }
@@ -240,7 +404,8 @@ fn link(to: &Path, at: &Path) -> Result<(), LabError> {
 
 /// Starts a thread that reports when an agent is ready, and when it has ended.
 fn watch(
-    (station, incarnation): (usize, u32),
+    station: usize,
+    incarnation: u32,
     stdout: ChildStdout,
     ready: Sender<()>,
     inbox: Sender<Input>,
@@ -255,205 +420,4 @@ fn watch(
             incarnation,
         });
     });
-}
-
-impl Live {
-    /// Gives every machine its adapters.
-    pub(super) fn start_nics(&mut self) -> Result<(), LabError> {
-        if !self.options.expose_tun {
-            return Ok(());
-        }
-        if self.state.plan.array_station(self.state.plan.arrays.len()) > usize::from(STATIONS_MAX) {
-            let why = format!("a lab can have {STATIONS_MAX} machines and arrays with adapters");
-            return Err(LabError::NoAdapters(why));
-        }
-        if let Some(capture) = &self.options.capture {
-            capture.start(crate::nic_start::adapter_names(&self.state.plan));
-            self.fabric.record(capture.clone());
-        }
-        if self.options.has_own_networks() {
-            // Containers are created with their adapters.
-            let others = self.servers.len()..every_machine(&self.state.plan).count();
-            return others
-                .into_iter()
-                .try_for_each(|it| self.find_network(it).map(drop));
-        }
-        let names = every_machine(&self.state.plan).map(|it| it.name.clone());
-        let nics = (0..)
-            .zip(names)
-            .map(|(at, name)| Nic::new(&name, at, &self.folder));
-        self.nics = nics.collect::<Result<_, _>>()?;
-        self.start_agents(0)
-    }
-
-    /// Lets `looksalive capture` read the frames of the virtual NICs, if there are any.
-    pub(super) fn serve_captures(&self) -> Result<(), LabError> {
-        if !self.options.expose_tun {
-            return Ok(());
-        }
-        let socket = self.folder.capture_socket()?;
-        let capture = Capture::serve(&socket, crate::nic_start::adapter_names(&self.state.plan));
-        self.fabric
-            .record(capture.map_err(LabError::path("listen at", &socket))?);
-        Ok(())
-    }
-
-    /// Gives every storage array its adapters, once its iSCSI target listens. Containers have
-    /// theirs already.
-    pub(super) fn start_portals(&mut self) -> Result<(), LabError> {
-        let first = self.nics.len();
-        for (station, target) in (first..).zip(&self.targets).filter(|_| first > 0) {
-            let name = array_machine(target.name());
-            let mut nic = Nic::new(&name, station, &self.folder)?;
-            nic.arguments = array_arguments(&self.folder, &name, target.reach().from_nodes)?;
-            self.nics.push(nic);
-        }
-        self.start_agents(first)
-    }
-
-    /// Starts the agents of the machines with index `first` and above, and waits until they are
-    /// ready.
-    fn start_agents(&mut self, first: usize) -> Result<(), LabError> {
-        let started = (first..self.nics.len()).map(|station| self.begin_nic(station));
-        let started: Vec<Readiness> = started.collect::<Result<_, _>>()?;
-        for (nic, readiness) in self.nics.iter().skip(first).zip(&started) {
-            nic.wait(readiness, &self.folder)?;
-        }
-        Ok(())
-    }
-
-    /// Links the network namespace of a non-member's container into the lab's folder, for the
-    /// clients and services that run in that namespace; returns whether the link has changed. A
-    /// rootless container engine's namespaces cannot be entered: then the lab simulates those
-    /// clients, and the lab's Active Directory stays on loopback.
-    fn find_network(&self, station: usize) -> Result<bool, LabError> {
-        let place = station.checked_sub(self.servers.len());
-        let machine = place.and_then(|it| self.others.get(it));
-        let Some((machine, name)) = machine.zip(self.station_name(station)) else {
-            return Ok(false);
-        };
-        let network = match machine.network() {
-            Some(network) => network,
-            None if machine.activity() != Activity::None => return Ok(false),
-            None => return Err(LabError::process(name, "it has no network")),
-        };
-        let at = self.folder.namespace(name);
-        if fs::read_link(&at).is_ok_and(|known| known == network) {
-            return Ok(false);
-        }
-        let inside = network.clone();
-        let entered = thread::spawn(move || rhs::enter(&inside)).join();
-        if !matches!(entered, Ok(Ok(()))) {
-            return Ok(false);
-        }
-        link(&network, &at)?;
-        Ok(true)
-    }
-
-    fn station_name(&self, station: usize) -> Option<&str> {
-        let machine = every_machine(&self.state.plan).nth(station);
-        machine.map(|it| it.name.as_str())
-    }
-
-    /// Handles a non-member's container being stopped or started from outside the lab.
-    pub(super) fn other_has_power(&mut self, station: usize, on: bool) {
-        let name = self.station_name(station).unwrap_or_default().to_owned();
-        match on {
-            true => self.boot(station, false),
-            false => drop(self.boots.running.remove(&station)),
-        }
-        match on.then(|| self.find_network(station)) {
-            None => {
-                self.network_lost(station);
-                self.end_watchers(station);
-                self.note_step(&format!("{name} has lost power"));
-            }
-            Some(Ok(true)) => {
-                self.end_watchers(station);
-                self.note_step(&format!("{name} has power again"));
-            }
-            Some(Ok(false)) => {}
-            Some(Err(error)) => self.report_error(&error),
-        }
-    }
-
-    fn begin_nic(&mut self, station: usize) -> Result<Readiness, LabError> {
-        let (program, folder) = (&self.options.program, &self.folder);
-        let Some(nic) = self.nics.get_mut(station) else {
-            return Err(LabError::process("an agent", "there is no such machine"));
-        };
-        let what = format!("adapters and network namespace of {}", nic.name);
-        let inbox = &self.sender;
-        let start = || Ok(nic.start(program, folder, inbox));
-        let started = self.ledger.enter(&LedgerEntry::Process { what }, start);
-        started.map_err(LabError::system("cannot write the ledger"))?
-    }
-
-    /// Restarts the agent of a machine that has power again.
-    pub(super) fn power_nic_on(&mut self, station: usize) {
-        if self.nics.get(station).is_none_or(|it| it.child.is_some()) {
-            return;
-        }
-        self.end_watchers(station);
-        let started = self.begin_nic(station);
-        let ready = started.and_then(|readiness| match self.nics.get(station) {
-            Some(nic) => nic.wait(&readiness, &self.folder),
-            None => Ok(()),
-        });
-        if let Err(error) = ready {
-            self.report_error(&error);
-        }
-    }
-
-    /// Stops the agent of a machine that has lost power, which removes its adapters and addresses.
-    pub(super) fn power_nic_off(&mut self, station: usize) {
-        if let Some(nic) = self.nics.get_mut(station) {
-            nic.stop();
-        }
-        if let Some(member) = self.state.plan.members.get(station) {
-            self.end_sessions(member.id);
-        }
-    }
-
-    pub(super) fn freeze_nic(&self, node: NodeId, frozen: bool) {
-        if let Some(nic) = self.nics.get(node.index()) {
-            nic.set_frozen(frozen);
-        }
-    }
-
-    /// Handles the unexpected end of an agent. A member's machine crashes and boots again; for any
-    /// other machine, only the agent is restarted.
-    pub(super) fn nic_ended(&mut self, station: usize, incarnation: u32) {
-        let Some(nic) = self
-            .nics
-            .get_mut(station)
-            .filter(|it| it.incarnation == incarnation)
-        else {
-            return;
-        };
-        nic.stop();
-        let text = format!("the adapters of {} are gone; it starts again", nic.name);
-        self.note_step(&text);
-        self.network_lost(station);
-        match self.state.plan.members.get(station).map(|member| member.id) {
-            Some(node) => lab_backend::machines::crash(self, node),
-            None => self.do_later(RESTART, Later::StartNic(station)),
-        }
-    }
-
-    /// Returns the sockets of a machine's agent, if it has virtual NICs.
-    pub(super) fn sockets_of(&self, station: usize) -> Option<Sockets> {
-        if self.options.has_own_networks() {
-            let sockets = Sockets::of(&self.folder, station).ok()?;
-            // Only non-members have a link to their namespace, because the lab starts their clients
-            // and services outside the container and moves them into the namespace.
-            let network = self.folder.namespace(self.station_name(station)?);
-            let namespace = Some(network).filter(|it| it.is_symlink());
-            return Some(Sockets {
-                namespace,
-                ..sockets
-            });
-        }
-        self.nics.get(station).map(|nic| nic.sockets.clone())
-    }
 }

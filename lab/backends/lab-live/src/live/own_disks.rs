@@ -1,18 +1,23 @@
 //! Powers the own disks of machines, and gathers the evidence that a server's data is on them.
+//!
+//! A power-off is a power loss, which drops what was not synced, unless a graceful shutdown was
+//! announced before. Machines are given by their station numbers on the lab's switch.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+use std::rc::Rc;
 use std::time::SystemTime;
 
 use base::Timestamp;
 use lab_backend::{LostFile, OwnFiles, PowerLoss};
 use lab_plan::Plan;
 
-use super::Live;
+use super::machines::Machines;
+use super::site::Site;
 use crate::ledger::Ledger;
 use crate::mounts::own::{self, FileState, OwnDisk};
 use crate::mounts::{OwnDiskOptions, write_back};
-use crate::{LabError, LabFolder, binds};
+use crate::{LabError, binds};
 
 /// Files here are taken for logs and settings, and not for data.
 const NOT_DATA: [&str; 2] = ["/var/log", "/etc"];
@@ -21,34 +26,34 @@ const JVM_COUNTERS: &str = "hsperfdata_";
 /// The most lost files that are recorded.
 const LOST_MAX: usize = 10_000;
 
+/// The own disks of all machines, and their power losses.
 #[derive(Debug)]
 pub(super) struct OwnDisks {
-    /// The disk of each machine, by station number.
+    site: Rc<Site>,
     disks: Vec<OwnDisk>,
     losses: Vec<PowerLoss>,
-    /// For each machine that is off after a power loss: its time, and the files at that time.
+    /// For each machine that is off after a power loss in a drill: its time, and the files then.
     before_loss: BTreeMap<usize, (Timestamp, BTreeMap<PathBuf, FileState>)>,
+    /// The files that power losses have damaged, oldest first.
     pub(super) lost: Vec<LostFile>,
     /// The machines whose next power-off ends a graceful shutdown.
-    pub(super) shutting_down: BTreeSet<usize>,
+    shutting_down: BTreeSet<usize>,
 }
 
 impl OwnDisks {
     pub(super) fn create(
+        site: Rc<Site>,
         plan: &Plan,
-        lab: &LabFolder,
         ledger: &mut Ledger,
-        is_kept: bool,
     ) -> Result<Self, LabError> {
         let options = OwnDiskOptions {
-            is_kept,
+            is_kept: site.options.keeps_data,
             is_drilled: plan.programs.has_drill,
         };
+        let create = |it| OwnDisk::create(plan, it, &site.folder, ledger, options);
         Ok(Self {
-            disks: plan
-                .machines()
-                .map(|it| OwnDisk::create(plan, it, lab, ledger, options))
-                .collect::<Result<_, _>>()?,
+            disks: plan.machines().map(create).collect::<Result<_, _>>()?,
+            site,
             losses: Vec::new(),
             before_loss: BTreeMap::new(),
             lost: Vec::new(),
@@ -56,148 +61,127 @@ impl OwnDisks {
         })
     }
 
-    pub(super) fn power_on_all(&mut self) -> Result<(), LabError> {
-        (0..self.disks.len()).try_for_each(|it| self.power_on(it))
-    }
-
-    fn power_on(&mut self, station: usize) -> Result<(), LabError> {
-        self.shutting_down.remove(&station);
-        self.disks[station]
-            .power_on()
-            .map_err(LabError::system("cannot mount a machine's own disk"))
-    }
-
-    pub(super) fn clear(&mut self) {
-        self.disks.clear();
-    }
-}
-
-impl Live {
     /// Mounts a machine's own disk, and records the files that its last power loss has damaged.
-    pub(super) fn power_own_disk_on(&mut self, station: usize) -> Result<(), LabError> {
-        self.own_disks.power_on(station)?;
-        let Some((lost, before)) = self.own_disks.before_loss.remove(&station) else {
+    pub(super) fn power_on(&mut self, station: usize, plan: &Plan) -> Result<(), LabError> {
+        self.shutting_down.remove(&station);
+        let disk = &mut self.disks[station];
+        disk.power_on()
+            .map_err(LabError::system("cannot mount a machine's own disk"))?;
+        let Some((lost, before)) = self.before_loss.remove(&station) else {
             return Ok(());
         };
-        let now = self.own_disks.disks[station].files();
+        let now = disk.files();
         for (path, before) in before {
             let after = now.get(&path);
             if after.is_some_and(|it| (it.size, it.changed) == (before.size, before.changed)) {
                 continue;
             }
-            let file = LostFile {
-                machine: self.state.plan.names.of_machine(station),
+            self.lost.push(LostFile {
+                machine: plan.names.of_machine(station),
                 disk: before.disk.display().to_string(),
                 path: path.display().to_string(),
                 size_before: before.size,
                 size_after: after.map(|it| it.size),
-                changed: self.time_of(before.changed),
+                changed: self.site.time_of(before.changed),
                 lost,
-            };
-            self.own_disks.lost.push(file);
+            });
         }
-        let excess = self.own_disks.lost.len().saturating_sub(LOST_MAX);
-        self.own_disks.lost.drain(..excess);
+        let excess = self.lost.len().saturating_sub(LOST_MAX);
+        self.lost.drain(..excess);
         Ok(())
     }
 
+    /// Announces that a machine's next power-off ends a graceful shutdown.
+    pub(super) fn shut_down(&mut self, station: usize) {
+        self.shutting_down.insert(station);
+    }
+
     /// Takes the power of a machine's own disk. Its processes must have ended.
-    pub(super) fn power_own_disk_off(&mut self, station: usize) {
-        let shuts_down = self.own_disks.shutting_down.remove(&station);
-        if !shuts_down && !self.state.plan.programs.data_machines.is_empty() {
-            let changed = self.own_disks.disks[station]
-                .last_change()
-                .map(|it| self.time_of(it));
-            if self.state.plan.programs.has_drill {
-                let files = (self.clock.mono(), self.own_disks.disks[station].files());
-                self.own_disks.before_loss.insert(station, files);
+    pub(super) fn power_off(
+        &mut self,
+        station: usize,
+        had_command: bool,
+        plan: &Plan,
+    ) -> Result<(), LabError> {
+        let site = &self.site;
+        let disk = &mut self.disks[station];
+        let shuts_down = self.shutting_down.remove(&station);
+        if !shuts_down && !plan.programs.data_machines.is_empty() {
+            let changed = disk.last_change().map(|it| site.time_of(it));
+            if plan.programs.has_drill {
+                self.before_loss
+                    .insert(station, (site.clock.mono(), disk.files()));
             }
-            let had_command = self.boot_stages().any(|it| it.0 == station);
-            self.own_disks.losses.push(PowerLoss {
-                at: self.clock.mono(),
+            self.losses.push(PowerLoss {
+                at: site.clock.mono(),
                 changed,
                 had_command,
             });
         }
         let mut written = Ok(());
-        if !shuts_down && !self.state.plan.programs.has_drill {
-            let now = self.clock.mono();
-            let is_old = |changed| now.since(self.time_of(changed)) >= write_back::AGE;
-            written = self.own_disks.disks[station].write_back(is_old);
+        if !shuts_down && !plan.programs.has_drill {
+            let now = site.clock.mono();
+            written =
+                disk.write_back(|changed| now.since(site.time_of(changed)) >= write_back::AGE);
         }
-        if let Err(error) = self.own_disks.disks[station]
-            .power_off(shuts_down)
-            .and(written)
-        {
-            self.report_error(&LabError::system("cannot power a machine's own disk off")(
-                error,
-            ));
-        }
+        let done = disk.power_off(shuts_down).and(written);
+        done.map_err(LabError::system("cannot power a machine's own disk off"))
     }
 
-    pub(super) fn find_own_files(&self) -> Result<OwnFiles, String> {
+    pub(super) fn clear(&mut self) {
+        self.disks.clear();
+    }
+
+    /// Returns the evidence on where the servers under test keep their data.
+    pub(super) fn own_files(&self, plan: &Plan, machines: &Machines) -> Result<OwnFiles, String> {
         own::check()?;
-        let plan = &self.state.plan;
-        let machines = plan
-            .machines()
-            .enumerate()
-            .filter(|it| plan.programs.data_machines.contains(&it.1.name));
-        let elsewhere = machines.filter_map(|(station, machine)| {
-            let (at, path) = self.last_change_elsewhere(station, machine)?;
-            Some((
-                self.time_of(at),
-                format!("{} on {}", path.display(), machine.name),
-            ))
+        let stations = plan.machines().enumerate();
+        let servers = stations.filter(|(_, it)| plan.programs.data_machines.contains(&it.name));
+        let elsewhere = servers.filter_map(|(station, machine)| {
+            let mut roots = machines.at(station)?.private_files();
+            roots.extend(writable_binds(plan, machine));
+            let changes = roots.iter().flat_map(own::file_changes);
+            let outside = changes.filter(|(_, path)| !path.starts_with(self.site.folder.path()));
+            let (at, path) = self.last_change_of_data(outside)?;
+            Some((at, format!("{} on {}", path.display(), machine.name)))
         });
+        let changed = self.disks.iter().filter_map(OwnDisk::last_change).max();
         Ok(OwnFiles {
-            losses: self.own_disks.losses.clone(),
-            changed: self
-                .own_disks
-                .disks
-                .iter()
-                .filter_map(OwnDisk::last_change)
-                .max()
-                .map(|it| self.time_of(it)),
+            losses: self.losses.clone(),
+            changed: changed.map(|it| self.site.time_of(it)),
             elsewhere: elsewhere.max(),
         })
     }
 
-    pub(super) fn last_change_in_shared_binds(&self) -> Option<(Timestamp, String)> {
-        let plan = &self.state.plan;
+    /// Returns the last change of data in a folder that several servers under test can write to.
+    pub(super) fn last_change_in_shared_binds(&self, plan: &Plan) -> Option<(Timestamp, String)> {
         let servers = plan
             .machines()
             .filter(|it| plan.programs.data_machines.contains(&it.name));
-        let writable =
-            servers.flat_map(|it| binds::of_lab_file(plan, it).filter(|it| !it.read_only));
+        let writable = servers.flat_map(|it| writable_binds(plan, it));
         let mut sources = BTreeSet::new();
-        let shared = writable.filter(|it| !sources.insert(it.source.clone()));
-        let roots = BTreeSet::from_iter(shared.map(|it| (it.source, it.target)));
-        let changes = roots.iter().flat_map(own::file_changes);
-        let (at, path) = changes.filter(|it| may_be_data(&it.1)).max()?;
-        Some((self.time_of(at), path.display().to_string()))
+        let shared =
+            BTreeSet::from_iter(writable.filter(|(source, _)| !sources.insert(source.clone())));
+        let (at, path) = self.last_change_of_data(shared.iter().flat_map(own::file_changes))?;
+        Some((at, path.display().to_string()))
     }
 
-    fn last_change_elsewhere(
+    fn last_change_of_data(
         &self,
-        station: usize,
-        machine: &lab_plan::Machine,
-    ) -> Option<(SystemTime, PathBuf)> {
-        let mut roots = match station.checked_sub(self.servers.len()) {
-            None => self.servers[station].private_files(),
-            Some(other) => self.others.get(other)?.private_files(),
-        };
-        roots.extend(
-            binds::of_lab_file(&self.state.plan, machine)
-                .filter(|it| !it.read_only)
-                .map(|it| (it.source, it.target)),
-        );
-        let is_data = |path: &PathBuf| !path.starts_with(self.folder.path()) && may_be_data(path);
-        roots
-            .iter()
-            .flat_map(own::file_changes)
-            .filter(|it| is_data(&it.1))
-            .max()
+        changes: impl Iterator<Item = (SystemTime, PathBuf)>,
+    ) -> Option<(Timestamp, PathBuf)> {
+        let (at, path) = changes.filter(|(_, path)| may_be_data(path)).max()?;
+        Some((self.site.time_of(at), path))
     }
+}
+
+/// Iterates over the source and the target of each bind that a machine can write to.
+fn writable_binds(
+    plan: &Plan,
+    machine: &lab_plan::Machine,
+) -> impl Iterator<Item = (PathBuf, PathBuf)> {
+    let writable = binds::of_lab_file(plan, machine).filter(|it| !it.read_only);
+    writable.map(|it| (it.source, it.target))
 }
 
 fn may_be_data(path: &Path) -> bool {

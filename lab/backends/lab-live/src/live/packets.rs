@@ -2,7 +2,7 @@
 //! and NetBIOS packets from the network namespace of the calling thread (design decision 0076).
 
 use std::io::{self, ErrorKind, Read, Write};
-use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4, TcpStream, UdpSocket};
+use std::net::{Ipv4Addr, SocketAddrV4, TcpStream, UdpSocket};
 use std::sync::Weak;
 use std::time::Duration;
 
@@ -44,7 +44,7 @@ pub(super) struct Packets {
 
 #[derive(Debug)]
 struct Sockets {
-    services: Vec<(&'static str, SocketAddr)>,
+    services: Running,
     ldap: Option<TcpStream>,
     /// A token that is alive as long as the resource host that asked for the operation. Nothing
     /// more is sent once the token is dead; a request that times out replaces it with a dead one.
@@ -67,7 +67,7 @@ impl Packets {
             domain: domain.to_owned(),
             remote: Remote::new(domain, &format!("{HOST}.{domain}")),
             sockets: Sockets {
-                services: running.addresses(),
+                services: running.clone(),
                 ldap: None,
                 host,
             },
@@ -225,8 +225,8 @@ impl Sockets {
     }
 
     fn open(&self, service: &str) -> io::Result<TcpStream> {
-        let known = self.services.iter().find(|it| it.0 == service);
-        let stream = TcpStream::connect_timeout(&known.ok_or(ErrorKind::NotFound)?.1, TIMEOUT)?;
+        let address = self.services.address(service).ok_or(ErrorKind::NotFound)?;
+        let stream = TcpStream::connect_timeout(&address, TIMEOUT)?;
         stream.set_nodelay(true)?;
         stream.set_read_timeout(Some(TIMEOUT))?;
         stream.set_write_timeout(Some(TIMEOUT))?;

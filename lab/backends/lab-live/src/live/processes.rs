@@ -1,16 +1,17 @@
 //! Finds the processes of a lab through the kernel, independently of the reports of nodes and
 //! resource hosts.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::time::Duration;
 
-use base::{ResourceId, Timestamp};
+use base::{NodeId, ResourceId};
+use lab_plan::Plan;
 use rhs::family::{self, Processes};
 use rustix::process::{Pid, Signal, WaitOptions, getpgid, getpgrp, kill_process, waitpid};
 use top::restype::Runner;
 
-use super::Live;
-use super::history::{Event, Instance};
+use super::history::Instance;
+use crate::{LabFolder, Uid};
 
 /// The longest time for which `/proc` shows no environment for a process that is starting, so that
 /// the process cannot be attributed to a lab.
@@ -19,55 +20,40 @@ const STARTING_MAX: Duration = Duration::from_millis(200);
 /// children of the processes that it kills.
 const GENERATIONS_MAX: usize = 100;
 
-/// Resources that had processes on a node where no resource host served them.
-#[derive(Debug, Default)]
-pub(super) struct Strays {
-    pub(super) found: BTreeSet<Instance>,
-    /// The start time of the scan that found them.
-    pub(super) at: Timestamp,
+/// The marks by which a lab's processes are told from all others.
+#[derive(Debug)]
+pub(crate) struct ProcessFinder {
+    lab: Uid,
+    /// The node for each value of [`family::NODE`] in the environment of a process.
+    nodes: BTreeMap<String, NodeId>,
+    /// The children that this process had before the lab, such as those of a shell's pipeline.
+    children_before: Vec<Pid>,
 }
 
-impl Live {
-    /// Returns whether a resource has processes exactly while it is online. Scripts and plug-ins
-    /// also run on nodes where they are offline.
-    pub(super) fn is_program(&self, resource: ResourceId) -> bool {
-        let settings = self.state.plan.model.resources.get(&resource);
-        settings.map(|it| &it.parameters).is_some_and(|it| {
-            matches!(it.runner(), Runner::Program { .. }) || it.service().is_some()
-        })
+impl ProcessFinder {
+    /// Creates the finder of a lab that has started nothing yet.
+    pub(super) fn new(plan: &Plan, folder: &LabFolder) -> Self {
+        let members = plan.members.iter();
+        let marks = members.map(|it| (folder.mark(&it.machine.name), it.id));
+        Self {
+            lab: folder.uid().clone(),
+            nodes: marks.collect(),
+            children_before: family::children(),
+        }
     }
 
-    /// Records the programs that run although no resource host serves them. Each counts as running
-    /// from the first scan that finds it to the last, so its lifetime is never overestimated.
-    pub(super) fn scan_programs(&mut self) {
-        let at = self.clock.mono();
-        let programs = self.running_programs().into_iter();
-        let is_stray =
-            |(node, resource): &Instance| !self.state.outside.runs(*resource).contains(*node);
-        let found: BTreeSet<Instance> = programs.filter(is_stray).collect();
-        let (before, history) = (&self.checks.strays, &mut self.checks.history);
-        for gone in before.found.difference(&found) {
-            history.record(before.at, Event::Processes(*gone, false));
-        }
-        for new in found.difference(&before.found) {
-            history.record(at, Event::Processes(*new, true));
-        }
-        self.checks.strays = Strays { found, at };
-    }
-
-    /// Returns the resources that have processes now, each with its node.
-    pub(crate) fn running_programs(&self) -> Vec<(base::NodeId, ResourceId)> {
+    /// Returns the program resources that have processes now.
+    pub(crate) fn running_programs(&self, plan: &Plan) -> Vec<Instance> {
         let all = Processes::read();
-        let processes = all.programs(family::LAB, self.folder.uid().as_str());
-        let program = |it| self.program_of(&all, it);
-        processes.into_iter().filter_map(program).collect()
-    }
-
-    fn program_of(&self, all: &Processes, process: Pid) -> Option<Instance> {
-        let resource = all.resource_of(process).filter(|it| self.is_program(*it))?;
-        let mark = all.mark(process, family::NODE)?;
-        let server = self.servers.iter().find(|it| it.mark == mark)?;
-        family::is_running(process).then_some((server.id, resource))
+        let program_of = |process| {
+            let resource = all
+                .resource_of(process)
+                .filter(|it| is_program(plan, *it))?;
+            let node = *self.nodes.get(&*all.mark(process, family::NODE)?)?;
+            family::is_running(process).then_some(Instance { node, resource })
+        };
+        let processes = all.programs(family::LAB, self.lab.as_str());
+        processes.into_iter().filter_map(program_of).collect()
     }
 
     /// Kills the processes that have survived the lab, and returns their names. They are programs
@@ -86,14 +72,14 @@ impl Live {
     }
 
     fn survivors(&self) -> Vec<Pid> {
-        let uid = self.folder.uid().as_str();
+        let uid = self.lab.as_str();
         let is_ours = |it: &Pid| {
             let of_other_lab = family::value(*it, family::LAB).is_some_and(|lab| lab != uid);
             // Every process that a lab starts has a process group of its own.
             let is_from_a_lab = getpgid(Some(*it)).is_ok_and(|group| group != getpgrp());
             is_from_a_lab
                 && !of_other_lab
-                && !self.checks.children_before.contains(it)
+                && !self.children_before.contains(it)
                 && family::is_running(*it)
         };
         let mut found: Vec<Pid> = family::children().into_iter().filter(is_ours).collect();
@@ -103,6 +89,15 @@ impl Live {
         }
         found
     }
+}
+
+/// Returns whether a resource has processes exactly while it is online. Scripts and plug-ins also
+/// run on nodes where they are offline.
+pub(super) fn is_program(plan: &Plan, resource: ResourceId) -> bool {
+    plan.model.resources.get(&resource).is_some_and(|settings| {
+        let parameters = &settings.parameters;
+        matches!(parameters.runner(), Runner::Program { .. }) || parameters.service().is_some()
+    })
 }
 
 /// Kills a child of this process; returns its id and name for a message.

@@ -1,6 +1,7 @@
 //! Keeps each published port pointed at its machine, or at the owner of its role.
 
 use std::net::Ipv4Addr;
+use std::rc::Rc;
 
 use admin_api::status::PortStatus;
 use base::{GroupId, GroupState};
@@ -8,14 +9,22 @@ use lab_backend::observation::Observer;
 use lab_file::model::Port;
 use lab_plan::Plan;
 
-use super::{Backend, Live};
+use super::Backend;
+use super::site::Site;
 use crate::kept::Record;
 use crate::ports::{Destination, Network, Published};
 use crate::{LabError, docker};
 
+/// The ports that a lab has published on this computer. Dropping one closes it.
+#[derive(Debug)]
+pub(crate) struct Ports {
+    site: Rc<Site>,
+    open: Vec<(Publisher, Published)>,
+}
+
 /// The machine, by its station number, or the role that publishes a port.
 #[derive(Debug, Clone, Copy)]
-pub(super) enum Publisher {
+enum Publisher {
     Machine(usize),
     Role(GroupId),
 }
@@ -39,12 +48,21 @@ fn publishers(plan: &Plan) -> impl Iterator<Item = (Publisher, &String, Port)> {
     of_machines.chain(of_roles)
 }
 
-impl Live {
-    pub(super) fn publish_ports(&mut self) -> Result<(), LabError> {
-        let shares_network = self.options.backend == Backend::Local && !self.options.expose_tun;
-        let record = Record::read(&self.folder)?;
+impl Ports {
+    pub(super) fn new(site: Rc<Site>) -> Self {
+        let open = Vec::new();
+        Self { site, open }
+    }
+
+    /// Opens the ports, which lead nowhere until [`Self::update`].
+    pub(super) fn publish(&mut self, plan: &Plan) -> Result<(), LabError> {
+        let Site {
+            options, folder, ..
+        } = &*self.site;
+        let shares_network = options.backend == Backend::Local && !options.expose_tun;
+        let record = Record::read(folder)?;
         let mut earlier = record.iter().flat_map(|it| &it.ports);
-        for (publisher, name, port) in publishers(&self.state.plan) {
+        for (publisher, name, port) in publishers(plan) {
             // A port that the system has chosen is taken again if it is still free.
             let mut again = port;
             again
@@ -53,49 +71,68 @@ impl Live {
             let published = Published::open(again, shares_network)
                 .or_else(|_| Published::open(port, shares_network))
                 .map_err(LabError::Missing)?;
-            (self.options.progress)(&format!(
+            (options.progress)(&format!(
                 "port {} of {name} is at {}",
                 port.machine, published.port.host
             ));
-            self.ports.push((publisher, published));
+            self.open.push((publisher, published));
         }
-        self.update_ports();
         Ok(())
     }
 
-    pub(super) fn update_ports(&self) {
-        for (publisher, published) in &self.ports {
-            published.lead_to(self.destination(*publisher, published.port.is_udp));
+    pub(super) fn clear(&mut self) {
+        self.open.clear();
+    }
+
+    /// Returns the numbers of the ports on this computer.
+    pub(super) fn numbers(&self) -> Vec<u16> {
+        self.open
+            .iter()
+            .map(|(_, it)| it.port.host.port())
+            .collect()
+    }
+
+    /// Points each port at its machine. While an update is on trial they lead nowhere, so that
+    /// going back loses nothing that was acknowledged through them.
+    pub(super) fn update(&self, lab: &dyn lab_backend::Backend, is_on_trial: bool) {
+        for (publisher, published) in &self.open {
+            let destination = self.destination(*publisher, published.port.is_udp, lab);
+            published.lead_to(destination.filter(|_| !is_on_trial));
         }
     }
 
-    fn destination(&self, publisher: Publisher, is_udp: bool) -> Option<Destination> {
+    fn destination(
+        &self,
+        publisher: Publisher,
+        is_udp: bool,
+        lab: &dyn lab_backend::Backend,
+    ) -> Option<Destination> {
+        let Site {
+            options, folder, ..
+        } = &*self.site;
         let (station, mut addresses) = match publisher {
             Publisher::Machine(station) => (station, Vec::new()),
             Publisher::Role(role) => {
-                let seen = Observer::of(self).group(role);
+                let seen = Observer::of(lab).group(role);
                 // A UDP client would stay with another address if the role's was not there yet.
                 let is_early = is_udp && seen.state == Some(GroupState::Pending);
                 (
                     seen.owner().filter(|_| !is_early)?.index(),
-                    admin_server::status::addresses_of_role(&self.state.plan, role),
+                    admin_server::status::addresses_of_role(&lab.plan, role),
                 )
             }
         };
-        let machine = self.state.machines.get(station);
-        if machine.is_some_and(|it| !it.powered) || self.trial.is_some() {
+        if lab.machines.get(station).is_some_and(|it| !it.powered) {
             return None;
         }
-        let machine = self.state.plan.machines().nth(station)?;
+        let machine = lab.plan.machines().nth(station)?;
         addresses.push(Ipv4Addr::LOCALHOST);
-        addresses.extend(machine.adapters.iter().map(|it| it.1));
-        addresses.retain(|it| self.options.expose_tun || it.is_loopback());
-        let network = match self.options.backend {
-            Backend::Docker => {
-                Network::Container(docker::network_socket(&self.folder, station).ok()?)
-            }
-            Backend::Local if self.options.expose_tun => {
-                Network::Namespace(self.folder.namespace(&machine.name))
+        addresses.extend(machine.adapters.iter().map(|(_, address)| address));
+        addresses.retain(|it| options.expose_tun || it.is_loopback());
+        let network = match options.backend {
+            Backend::Docker => Network::Container(docker::network_socket(folder, station).ok()?),
+            Backend::Local if options.expose_tun => {
+                Network::Namespace(folder.namespace(&machine.name))
             }
             Backend::Local => Network::Host,
         };
@@ -106,8 +143,8 @@ impl Live {
         })
     }
 
-    pub(crate) fn port_status(&self) -> Vec<PortStatus> {
-        let names = &self.state.plan.names;
+    pub(crate) fn status(&self, plan: &Plan) -> Vec<PortStatus> {
+        let names = &plan.names;
         let status = |(publisher, published): &(Publisher, Published)| {
             let (role, machine) = match *publisher {
                 Publisher::Machine(station) => (None, Some(names.of_machine(station))),
@@ -122,6 +159,6 @@ impl Live {
                 protocol: if port.is_udp { "udp" } else { "tcp" }.to_owned(),
             }
         };
-        self.ports.iter().map(status).collect()
+        self.open.iter().map(status).collect()
     }
 }

@@ -13,15 +13,18 @@ use std::io::{self, Write as _};
 use std::net::{IpAddr, SocketAddr};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
+use std::rc::Rc;
 
+use lab_backend::LabState;
 use lab_plan::{Machine, Plan};
 use middle::settings::NetworkRole;
 use nic::egress::{FORWARDER, HOST_NAME, NameServers};
 use top::rcm::ResourceParameters;
 
-use super::{Backend, Live, LiveOptions};
+use super::site::Site;
+use super::{Backend, LiveOptions};
 use crate::binds::Bind;
-use crate::{LabError, LabFolder, docker, every_machine};
+use crate::{LabError, LabFolder, docker};
 
 const HOSTS: &str = "hosts";
 const RESOLVER: &str = "resolv.conf";
@@ -29,12 +32,11 @@ const SWITCH: &str = "nsswitch.conf";
 const KERBEROS: &str = "krb5.conf";
 
 /// The state from which the machines' resolver files are written.
-#[derive(Debug, Default)]
-pub(super) struct Resolver {
+#[derive(Debug)]
+pub(crate) struct Resolver {
+    site: Rc<Site>,
     /// The lab's name server, if machines can send packets to it.
-    pub(super) server: Option<IpAddr>,
-    /// The KDC's address on this computer, if containers reach it through a relay.
-    pub(super) relayed_kdc: Option<SocketAddr>,
+    server: Option<IpAddr>,
     /// Without a name server, the addresses that each network name has registered last.
     names: BTreeMap<String, Vec<String>>,
 }
@@ -63,7 +65,7 @@ pub(super) fn create(plan: &Plan, folder: &LabFolder, backend: Backend) -> Resul
     // A container's image has its own `nsswitch.conf`.
     let names = names.chain((backend == Backend::Local).then_some(SWITCH));
     let names = names.chain(has_realm.then_some(KERBEROS));
-    for machine in every_machine(plan) {
+    for machine in plan.machines() {
         let etc = etc(folder, &machine.name);
         fs::create_dir_all(&etc).map_err(LabError::path("make", &etc))?;
         for path in names.clone().map(|it| etc.join(it)) {
@@ -107,7 +109,7 @@ pub(super) fn addresses_of(plan: &Plan, machine: &Machine) -> Vec<IpAddr> {
 /// Returns the addresses of each alias. Several machines may have the same one.
 pub(super) fn aliases(plan: &Plan) -> BTreeMap<&str, Vec<IpAddr>> {
     let mut aliases = BTreeMap::<_, Vec<_>>::new();
-    for machine in every_machine(plan) {
+    for machine in plan.machines() {
         for alias in &machine.software.aliases {
             let addresses = aliases.entry(alias.as_str()).or_default();
             addresses.extend(addresses_of(plan, machine));
@@ -116,43 +118,62 @@ pub(super) fn aliases(plan: &Plan) -> BTreeMap<&str, Vec<IpAddr>> {
     aliases
 }
 
-impl Live {
-    /// Fills the files of all machines.
-    pub(super) fn configure_resolvers(&self) -> Result<(), LabError> {
-        if !self.options.expose_tun {
+impl Resolver {
+    pub(super) fn new(site: Rc<Site>) -> Self {
+        Self {
+            site,
+            server: None,
+            names: BTreeMap::new(),
+        }
+    }
+
+    /// Fills the files of all machines. `relayed_kdc` is the KDC's address on this computer, if
+    /// containers reach it through a relay.
+    pub(super) fn configure(
+        &mut self,
+        plan: &Plan,
+        server: Option<IpAddr>,
+        relayed_kdc: Option<SocketAddr>,
+    ) -> Result<(), LabError> {
+        self.server = server;
+        if !self.site.options.expose_tun {
             return Ok(());
         }
         // Machines bind the keytab for programs of any user. The lab's folder keeps others out.
-        let keytab = self.folder.keytab();
+        let keytab = self.site.folder.keytab();
         if keytab.exists() {
             fs::set_permissions(&keytab, readable()).map_err(LabError::path("share", &keytab))?;
         }
-        let mut realm = fs::read_to_string(self.folder.directory().join(KERBEROS));
-        if let Some(kdc) = self.resolver.relayed_kdc {
-            let socket = self.folder.part_socket(docker::KDC_SOCKET)?;
+        let mut realm = fs::read_to_string(self.site.folder.directory().join(KERBEROS));
+        if let Some(kdc) = relayed_kdc {
+            let socket = self.site.folder.part_socket(docker::KDC_SOCKET)?;
             docker::relay::offer(&socket, kdc).map_err(LabError::path("listen at", &socket))?;
             // The relay has only TCP. Heimdal, which Samba uses, needs a prefix to try that.
             let relay = format!("{0}\n    kdc = tcp/{0}", docker::KDC);
             realm = realm.map(|it| it.replace(&kdc.to_string(), &relay));
         }
-        self.write_name_servers()?;
-        for machine in every_machine(&self.state.plan) {
-            self.write_etc(machine, RESOLVER, &self.resolver_configuration(machine))?;
-            self.write_etc(machine, SWITCH, &self.switch())?;
+        self.write_name_servers(plan)?;
+        for machine in plan.machines() {
+            self.write_etc(
+                machine,
+                RESOLVER,
+                &self.resolver_configuration(machine, plan),
+            )?;
+            self.write_etc(machine, SWITCH, &switch())?;
             if let Ok(realm) = &realm {
                 self.write_etc(machine, KERBEROS, &self.with_own_tickets(realm, machine))?;
             }
         }
-        self.write_hosts()
+        self.write_hosts(plan)
     }
 
     /// Gives a machine of backend `local` a ticket cache of its own. It shares the temporary files
     /// of this computer, where `kinit` would replace the user's real tickets.
     fn with_own_tickets(&self, realm: &str, machine: &Machine) -> String {
-        if self.options.backend != Backend::Local {
+        if self.site.options.backend != Backend::Local {
             return realm.to_owned();
         }
-        let cache = self.folder.node(&machine.name).join("krb5cc_%{uid}");
+        let cache = self.site.folder.node(&machine.name).join("krb5cc_%{uid}");
         let own = format!(
             "[libdefaults]\n    default_ccache_name = FILE:{}",
             cache.display()
@@ -161,24 +182,22 @@ impl Live {
     }
 
     /// Brings `hosts` up to date with the network names, in labs where that file stands in for DNS.
-    pub(super) fn follow_network_names(&mut self) {
-        if !self.options.expose_tun || self.resolver.server.is_some() {
-            return;
-        }
-        let names = self.network_names();
-        if names != self.resolver.names {
-            self.resolver.names = names;
-            if let Err(error) = self.write_hosts() {
-                self.report_error(&error);
+    pub(super) fn follow_network_names(&mut self, state: &LabState) -> Result<(), LabError> {
+        if self.site.options.expose_tun && self.server.is_none() {
+            let names = self.network_names(state);
+            if names != self.names {
+                self.names = names;
+                self.write_hosts(&state.plan)?;
             }
         }
+        Ok(())
     }
 
     /// Returns the addresses of all machines and network names. Without a directory, an offline
     /// network name has nothing registered, so it gets the IP addresses that its resource depends
     /// on.
-    pub(crate) fn hosts(&self) -> BTreeMap<String, Vec<String>> {
-        let plan = &self.state.plan;
+    pub(crate) fn hosts(&self, state: &LabState) -> BTreeMap<String, Vec<String>> {
+        let plan = &state.plan;
         let resources = plan.model.resources.values();
         let mut hosts: BTreeMap<_, _> = resources
             .filter_map(|it| match &it.parameters {
@@ -188,8 +207,8 @@ impl Live {
                 _ => None,
             })
             .collect();
-        hosts.extend(self.network_names());
-        for machine in every_machine(plan) {
+        hosts.extend(self.network_names(state));
+        for machine in plan.machines() {
             let addresses = addresses_of(plan, machine);
             let addresses = addresses.iter().map(IpAddr::to_string).collect();
             hosts.insert(machine.name.clone(), addresses);
@@ -198,51 +217,51 @@ impl Live {
         hosts
     }
 
-    fn network_names(&self) -> BTreeMap<String, Vec<String>> {
-        let resources = self.state.plan.model.resources.values();
+    fn network_names(&self, state: &LabState) -> BTreeMap<String, Vec<String>> {
+        let resources = state.plan.model.resources.values();
         let labels = resources.filter_map(|it| match &it.parameters {
             ResourceParameters::NetworkName { name, .. } => Some(name.to_lowercase()),
             _ => None,
         });
         let entry = |label: String| {
-            let registered = Some(self.state.outside.resolve(&label)).filter(|it| !it.is_empty());
-            let addresses = registered.or_else(|| self.resolver.names.get(&label).cloned())?;
+            let registered = Some(state.outside.resolve(&label)).filter(|it| !it.is_empty());
+            let addresses = registered.or_else(|| self.names.get(&label).cloned())?;
             Some((label, addresses))
         };
         labels.filter_map(entry).collect()
     }
 
-    fn write_hosts(&self) -> Result<(), LabError> {
-        every_machine(&self.state.plan)
-            .try_for_each(|it| self.write_etc(it, HOSTS, &self.hosts_of(it)))
+    fn write_hosts(&self, plan: &Plan) -> Result<(), LabError> {
+        plan.machines()
+            .try_for_each(|it| self.write_etc(it, HOSTS, &self.hosts_of(it, plan)))
     }
 
-    fn hosts_of(&self, own: &Machine) -> String {
+    fn hosts_of(&self, own: &Machine, plan: &Plan) -> String {
         let mut text = "127.0.0.1 localhost\n::1 localhost\n".to_owned();
         let mut line = |address: &dyn std::fmt::Display, label: &str| {
-            let _infallible = match &self.state.plan.directory {
+            let _infallible = match &plan.directory {
                 Some(it) if !label.contains('.') => {
                     writeln!(text, "{address} {label}.{} {label}", it.domain)
                 }
                 _ => writeln!(text, "{address} {label}"),
             };
         };
-        let is_listed = |it: &&Machine| it.name == own.name || self.resolver.server.is_none();
-        for machine in every_machine(&self.state.plan).filter(is_listed) {
-            let addresses = addresses_of(&self.state.plan, machine);
+        let is_listed = |it: &&Machine| it.name == own.name || self.server.is_none();
+        for machine in plan.machines().filter(is_listed) {
+            let addresses = addresses_of(plan, machine);
             addresses.iter().for_each(|it| line(it, &machine.name));
         }
-        let aliases = aliases(&self.state.plan).into_iter();
+        let aliases = aliases(plan).into_iter();
         // A name with a dot may be in a zone that the lab's name server does not have.
-        let is_listed = |it: &(&str, _)| self.resolver.server.is_none() || it.0.contains('.');
+        let is_listed = |(alias, _): &(&str, _)| self.server.is_none() || alias.contains('.');
         for (alias, addresses) in aliases.filter(is_listed) {
             addresses.iter().for_each(|it| line(it, alias));
         }
-        for (label, addresses) in &self.resolver.names {
+        for (label, addresses) in &self.names {
             addresses.iter().for_each(|it| line(it, label));
         }
         if self.has_egress(own)
-            && let Some(host) = docker::egress::network(&self.folder).and_then(|it| it.host)
+            && let Some(host) = docker::egress::network(&self.site.folder).and_then(|it| it.host)
         {
             let _infallible = writeln!(text, "{host} {HOST_NAME}");
         }
@@ -250,58 +269,53 @@ impl Live {
     }
 
     fn has_egress(&self, machine: &Machine) -> bool {
-        machine.software.egress && self.options.backend == Backend::Docker
+        machine.software.egress && self.site.options.backend == Backend::Docker
     }
 
-    fn resolver_configuration(&self, machine: &Machine) -> String {
-        let lab = self.resolver.server.zip(self.state.plan.directory.as_ref());
+    fn resolver_configuration(&self, machine: &Machine, plan: &Plan) -> String {
+        let lab = self.server.zip(plan.directory.as_ref());
         let search = lab.map(|(_, it)| format!("search {}\n", it.domain));
         let forwarder = self.has_egress(machine).then_some(FORWARDER.into());
-        match forwarder.or(lab.map(|it| it.0)) {
+        match forwarder.or(lab.map(|(server, _)| server)) {
             Some(server) => format!("{}nameserver {server}\n", search.unwrap_or_default()),
             None => "# This lab has no name server; see /etc/hosts.\n".to_owned(),
         }
     }
 
     /// Tells the forwarders of machines with `egress` their servers.
-    fn write_name_servers(&self) -> Result<(), LabError> {
-        let Some(network) = docker::egress::network(&self.folder) else {
+    fn write_name_servers(&self, plan: &Plan) -> Result<(), LabError> {
+        let Some(network) = docker::egress::network(&self.site.folder) else {
             return Ok(());
         };
         let servers = NameServers {
-            domain: self
-                .state
-                .plan
-                .directory
-                .as_ref()
-                .map(|it| it.domain.to_string()),
-            lab: self.resolver.server,
+            domain: plan.directory.as_ref().map(|it| it.domain.to_string()),
+            lab: self.server,
             outside: network.name_servers,
         };
-        let path = docker::egress::name_servers_file(&self.folder);
+        let path = docker::egress::name_servers_file(&self.site.folder);
         let written = serde_json::to_vec(&servers).map_err(io::Error::from);
         let written = written.and_then(|it| fs::write(&path, it));
         written.map_err(LabError::path("write to", &path))
     }
 
-    /// Returns this computer's `nsswitch.conf`, with host lookups restricted to files and DNS.
-    fn switch(&self) -> String {
-        let own = fs::read_to_string("/etc/nsswitch.conf").unwrap_or_default();
-        let others = own
-            .lines()
-            .filter(|it| !it.trim_start().starts_with("hosts"));
-        let lines: Vec<&str> = others.chain(["hosts: files dns", ""]).collect();
-        lines.join("\n")
-    }
-
     fn write_etc(&self, machine: &Machine, name: &str, text: &str) -> Result<(), LabError> {
-        let path = etc(&self.folder, &machine.name).join(name);
+        let path = etc(&self.site.folder, &machine.name).join(name);
         match overwrite(&path, text) {
             // Not every lab has every file.
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
             written => written.map_err(LabError::path("write to", &path)),
         }
     }
+}
+
+/// Returns this computer's `nsswitch.conf`, with host lookups restricted to files and DNS.
+fn switch() -> String {
+    let own = fs::read_to_string("/etc/nsswitch.conf").unwrap_or_default();
+    let others = own
+        .lines()
+        .filter(|it| !it.trim_start().starts_with("hosts"));
+    let lines: Vec<&str> = others.chain(["hosts: files dns", ""]).collect();
+    lines.join("\n")
 }
 
 /// Replaces the text of a file so that a reader never finds it empty.

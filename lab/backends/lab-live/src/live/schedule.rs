@@ -1,18 +1,15 @@
-//! The event loop of a lab that runs in real time: it handles the messages from the lab's threads
-//! (inputs), and runs the actions that are due.
+//! The actions that a lab has put off until a time of its clock.
 
-use std::sync::mpsc::RecvTimeoutError;
 use std::time::Duration;
 
 use base::{IoId, NodeId, RequestId, ResourceId, Timestamp};
 use bottom::share::ShareOutcome;
-use lab_backend::{Due, Stop, machines};
-use runtime::fabric::FromFabric;
+use lab_backend::Due;
+use runtime::Clock;
 use top::api::AdminReply;
 use top::rcm::NameReport;
 
-use super::Live;
-use super::input::{ConnectionId, Input};
+use super::input::ConnectionId;
 
 /// A scheduled action.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -30,7 +27,7 @@ pub(super) enum Later {
     /// The iSCSI target of the array with this index is started again after it has ended.
     StartTarget(usize),
     /// LUN faults are sent again to the targets that did not answer.
-    TellUnits,
+    SendLunFaults,
     /// The added `node` is set up once the member `asked`, which was asked to add it, reports a
     /// cluster database that lists it.
     SetUp {
@@ -38,14 +35,8 @@ pub(super) enum Later {
         node: NodeId,
         until: Timestamp,
     },
-    /// An administrator is answered once the members that may get the next request have applied
-    /// `applied` updates of the cluster database, or at `until`.
-    Replied {
-        request: RequestId,
-        reply: AdminReply,
-        applied: u64,
-        until: Timestamp,
-    },
+    /// An administrator is answered, if the request's effect is visible by then.
+    Replied(HeldReply),
     /// A request is retried, possibly at another node.
     AskAgain(RequestId),
     /// A network name's resource host gets the report of the name's Active Directory and DNS
@@ -60,91 +51,49 @@ pub(super) enum Later {
     Register(ConnectionId),
 }
 
-impl Live {
-    pub(super) fn run(&mut self, limit: Timestamp) -> Stop {
-        let before = self.state.changes;
-        lab_backend::update_products(self);
-        loop {
-            let heard_until = self.clock.mono();
-            self.take_inputs();
-            self.check_history(heard_until);
-            self.do_due();
-            lab_backend::update_products(self);
-            self.update_ports();
-            if self.state.changes != before {
-                return Stop::Changed;
-            }
-            let now = self.clock.mono();
-            if now >= limit {
-                return Stop::Time;
-            }
-            let until = self.next_due().unwrap_or(limit).min(limit);
-            let wait = self
-                .clock
-                .real(until.since(now))
-                .min(self.checks.interval());
-            match self.inbox.recv_timeout(wait) {
-                Ok(input) => self.take(input),
-                Err(RecvTimeoutError::Timeout | RecvTimeoutError::Disconnected) => {}
-            }
-        }
+/// A reply that is held back until the members that may get the next request have applied `applied`
+/// updates of the cluster database, or at most until `until`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct HeldReply {
+    pub(super) request: RequestId,
+    pub(super) reply: AdminReply,
+    pub(super) applied: u64,
+    pub(super) until: Timestamp,
+}
+
+/// The actions that have not run yet, in the order in which they were added.
+#[derive(Debug)]
+pub(super) struct Schedule {
+    clock: Clock,
+    actions: Vec<(Timestamp, Later)>,
+}
+
+impl Schedule {
+    pub(super) fn new(clock: Clock) -> Self {
+        let actions = Vec::new();
+        Self { clock, actions }
     }
 
-    /// Handles all inputs that have arrived.
-    pub(super) fn take_inputs(&mut self) {
-        while let Some(input) = self.next_input() {
-            self.take(input);
-        }
+    pub(super) fn add(&mut self, after: Duration, action: Later) {
+        self.actions.push((self.clock.mono() + after, action));
     }
 
-    fn next_input(&mut self) -> Option<Input> {
-        let aside = self.put_aside.pop_front();
-        aside.or_else(|| self.inbox.try_recv().ok())
+    pub(super) fn cancel(&mut self, action: &Later) {
+        self.actions.retain(|(_, it)| it != action);
     }
 
-    pub(super) fn do_later(&mut self, after: Duration, what: Later) {
-        self.later.push((self.clock.mono() + after, what));
+    pub(super) fn has(&self, wanted: impl Fn(&Later) -> bool) -> bool {
+        self.actions.iter().any(|(_, it)| wanted(it))
     }
 
-    fn do_due(&mut self) {
+    /// Removes the actions that are due, and returns them.
+    pub(super) fn take_due(&mut self) -> Vec<Later> {
         let now = self.clock.mono();
-        let due = |(at, _): &(Timestamp, Later)| *at <= now;
-        let (due, later) = std::mem::take(&mut self.later).into_iter().partition(due);
-        self.later = later;
-        for (_, what) in due {
-            match what {
-                Later::ShareAnswer { node, io, outcome } => {
-                    self.fabric.tell(node, &FromFabric::Share { io, outcome });
-                }
-                Later::SetUp { asked, node, until } => {
-                    self.set_up_once_shown(asked, node, until);
-                }
-                Later::Replied {
-                    request,
-                    reply,
-                    applied,
-                    until,
-                } => self.replied(request, reply, applied, until),
-                Later::AskAgain(request) => self.ask_again(request),
-                Later::Due(node, what) => machines::on_due(self, node, what),
-                Later::StartNic(station) => self.power_nic_on(station),
-                Later::TellUnits => self.tell_units(),
-                Later::StartTarget(place) => self.restart_target(place),
-                Later::NameReport {
-                    node,
-                    resource,
-                    report,
-                } => self.report_name(node, resource, report),
-                Later::Register(connection) => {
-                    if !self.send_packets(connection, None) {
-                        self.register_again(connection);
-                    }
-                }
-            }
-        }
+        let due = self.actions.extract_if(.., |(at, _)| *at <= now);
+        due.map(|(_, action)| action).collect()
     }
 
-    fn next_due(&self) -> Option<Timestamp> {
-        self.later.iter().map(|(at, _)| *at).min()
+    pub(super) fn next_due(&self) -> Option<Timestamp> {
+        self.actions.iter().map(|(at, _)| *at).min()
     }
 }

@@ -1,17 +1,19 @@
-//! Stops a kept lab in order.
+//! Stops a kept lab in order, so that it loses no data: first the roles, then the cluster services,
+//! then the machines' own commands, and last their disks. The lab's event loop runs during each wait.
 
 use std::fs;
 use std::time::{Duration, Instant};
 
 use admin_server::access;
 use base::restype::Runner;
-use base::{EntryName, NodeId, Notice, ResourceId, ResourceState};
+use base::{EntryName, Notice, ResourceState};
 use lab_backend::log::{Entry, What};
 use lab_backend::{Backend, CORE_GROUP, machines};
 use lab_plan::Plan;
 use rhs::outside::FromLab;
+use runtime::control::Request;
 
-use super::server::Server;
+use super::history::Instance;
 use super::{Live, booting};
 use crate::LabError;
 use crate::kept::Record;
@@ -45,7 +47,7 @@ impl Live {
         let (mut calm_since, until) = (Instant::now(), Instant::now() + NAMES_MAX);
         while self.plan.directory.is_some() && calm_since.elapsed() < CALM && Instant::now() < until
         {
-            self.run(self.now() + POLL * self.clock.speed());
+            self.run(self.site.after(POLL));
             let is_network = |id| {
                 let resource = self.plan.model.resources.get(id);
                 resource.is_some_and(|it| it.kind().runner() == Runner::Network)
@@ -58,8 +60,8 @@ impl Live {
         }
     }
 
-    /// Returns the resources of roles that have not stopped, each after its node.
-    fn running_resources(&self) -> Vec<(NodeId, ResourceId)> {
+    /// Returns the resources of roles that have not stopped.
+    fn running_resources(&self) -> Vec<Instance> {
         let is_of_role = |id| {
             self.plan
                 .model
@@ -73,7 +75,9 @@ impl Live {
         let running = states.filter(|(_, (id, state))| {
             !matches!(state, ResourceState::Offline | ResourceState::Failed) && is_of_role(id)
         });
-        running.map(|(node, (id, _))| (node, *id)).collect()
+        running
+            .map(|(node, (&resource, _))| Instance { node, resource })
+            .collect()
     }
 
     /// Takes the roles offline while all nodes keep their votes. A node that lost quorum would kill
@@ -83,21 +87,25 @@ impl Live {
         let (began, limit) = (Instant::now(), longest_end_of_roles(&self.state.plan));
         let (mut killed, mut read) = (Vec::new(), 0);
         self.state.log.unread(&mut read);
-        self.tell_hosts(&FromLab::Stopping);
+        self.hosts.tell_all(&FromLab::Stopping);
         let mut running = self.running_resources();
         while !running.is_empty() {
             // A node that joins meanwhile must not take the roles.
-            self.servers.iter().for_each(Server::ask_to_vacate);
-            self.run(self.now() + POLL * self.clock.speed());
+            self.machines
+                .servers
+                .iter()
+                .for_each(|it| it.tell(Request::Vacate));
+            self.run(self.site.after(POLL));
             let plan = &self.state.plan;
             let entries = self.state.log.unread(&mut read).iter();
             killed.extend(entries.filter_map(|it| killed_program(it, plan)));
             let (is_late, nodes) = (began.elapsed() >= limit, self.those(|it| it.runs));
             let cut_off = running
                 .iter()
-                .filter(|(node, _)| is_late || !nodes.contains(*node));
-            killed.extend(cut_off.map(|(node, id)| {
-                let (resource, node) = (plan.names.of_resource(*id), plan.names.of_node(*node));
+                .filter(|it| is_late || !nodes.contains(it.node));
+            killed.extend(cut_off.map(|instance| {
+                let resource = plan.names.of_resource(instance.resource);
+                let node = plan.names.of_node(instance.node);
                 format!("{resource} was killed with the cluster service of {node}")
             }));
             running = if is_late {
@@ -113,7 +121,7 @@ impl Live {
     /// then the machines' own commands. Dropping the lab ends the rest.
     pub(crate) fn stop_in_order(&mut self) -> Result<(), LabError> {
         // No request is answered any more, so the lab must not look as if it were up.
-        let _absent = fs::remove_file(self.folder.socket(access::SOCKET)?);
+        let _absent = fs::remove_file(self.folder().socket(access::SOCKET)?);
         self.await_names();
         for node in self.those(|it| it.frozen).iter() {
             let _stays_frozen = machines::thaw(self, node);
@@ -127,9 +135,9 @@ impl Live {
             }
             // A container whose service is only about to start drops the signal.
             for node in self.those(|it| it.runs).iter() {
-                self.servers[node.index()].ask_to_stop();
+                self.machines.servers[node.index()].machine.stop();
             }
-            self.run(self.now() + POLL * self.clock.speed());
+            self.run(self.site.after(POLL));
         }
         for node in self.those(|it| it.powered).iter() {
             if self.state.machines[node.index()].runs {
@@ -146,10 +154,34 @@ impl Live {
         let killed = self.stop_commands(stations.clone()).into_iter();
         warnings.extend(killed.map(|it| it + "; `stop-grace-period` gives it longer"));
         for station in stations {
-            self.own_disks.shutting_down.insert(station);
+            self.own_disks.shut_down(station);
             self.power_own_disk_off(station);
         }
-        Record::update(&self.folder, |it| it.warnings = warnings)
+        Record::update(self.folder(), |it| it.warnings = warnings)
+    }
+
+    /// Sends the commands of these machines their stop signal, and waits for them to end. Returns a
+    /// line for each that has to be killed.
+    pub(super) fn stop_commands(&mut self, stations: impl Iterator<Item = usize>) -> Vec<String> {
+        let stopping = stations.filter_map(|it| self.boots.stop(it, &self.state.plan));
+        let mut waiting = Vec::from_iter(stopping);
+        let began = Instant::now();
+        let mut killed = Vec::new();
+        loop {
+            waiting.retain(|it| it.booted.runs());
+            for late in waiting.extract_if(.., |it| began.elapsed() >= it.grace) {
+                killed.push(format!(
+                    "the command of {} did not end within {} of its stop signal, and was killed",
+                    late.machine,
+                    lab_file::span_text(late.grace)
+                ));
+            }
+            if waiting.is_empty() {
+                killed.iter().for_each(|it| self.note_step(it));
+                return killed;
+            }
+            self.run(self.site.after(booting::POLL));
+        }
     }
 }
 

@@ -5,7 +5,9 @@
 
 use std::fs::File;
 use std::io::{BufRead, BufReader};
+use std::path::Path;
 use std::process::{Child, Command, Stdio};
+use std::rc::Rc;
 use std::sync::mpsc::Sender;
 use std::thread;
 use std::time::Duration;
@@ -15,14 +17,21 @@ use lab_backend::backend::{Client, Look};
 use rhs::family;
 use serde_json::Value;
 
-use super::Live;
 use super::input::Input;
+use super::site::Site;
 use crate::LabError;
-use crate::ledger::LedgerEntry;
+use crate::ledger::Ledger;
+
+/// The clients that run, at most one for each workload.
+#[derive(Debug)]
+pub(super) struct Watchers {
+    site: Rc<Site>,
+    running: Vec<Watcher>,
+}
 
 /// The process of a probing client.
 #[derive(Debug)]
-pub(super) struct Watcher {
+struct Watcher {
     name: String,
     station: usize,
     child: Child,
@@ -38,50 +47,58 @@ impl Drop for Watcher {
     }
 }
 
-impl Live {
-    /// Returns a client's probe results since the last call, starting its process if necessary.
-    /// `None` if its machine has no network namespace.
-    pub(super) fn seen_by(&mut self, client: &Client) -> Option<Vec<Look>> {
-        let station = usize::from(client.station.0);
-        let namespace = self.sockets_of(station)?.namespace?;
-        let name = &client.workload.name;
-        if !self.watchers.iter().any(|it| it.name == *name) {
-            let started = self.start_watcher(client, station, &namespace);
-            if let Err(error) = started {
-                self.report_error(&error);
-            }
-        }
-        let watcher = self.watchers.iter_mut().find(|it| it.name == *name);
-        Some(watcher.map_or_else(Vec::new, |it| std::mem::take(&mut it.looks)))
+impl Watchers {
+    pub(super) fn new(site: Rc<Site>) -> Self {
+        let running = Vec::new();
+        Self { site, running }
+    }
+
+    /// Returns a client's probe results since the last call.
+    pub(super) fn take_looks(&mut self, name: &str) -> Vec<Look> {
+        self.named(name)
+            .map_or_else(Vec::new, |it| std::mem::take(&mut it.looks))
+    }
+
+    /// Keeps the result of a probe; returns whether it differs from the one before.
+    pub(super) fn add_look(&mut self, name: &str, look @ (_, answered): Look) -> bool {
+        self.named(name).is_some_and(|watcher| {
+            watcher.looks.push(look);
+            watcher.answered.replace(answered) != Some(answered)
+        })
     }
 
     /// Stops the clients of a machine whose network namespace is gone or replaced.
-    pub(super) fn end_watchers(&mut self, station: usize) {
-        self.watchers.retain(|it| it.station != station);
+    pub(super) fn stop(&mut self, station: usize) {
+        self.running.retain(|it| it.station != station);
     }
 
-    pub(super) fn looked(&mut self, name: &str, look: Look) {
-        let Some(watcher) = self.watchers.iter_mut().find(|it| it.name == name) else {
-            return;
-        };
-        watcher.looks.push(look);
-        if watcher.answered != Some(look.1) {
-            watcher.answered = Some(look.1);
-            self.state.changes += 1;
-        }
+    pub(super) fn clear(&mut self) {
+        self.running.clear();
     }
 
-    fn start_watcher(
+    /// Starts a client in its machine's network namespace, unless it runs.
+    pub(super) fn start(
         &mut self,
         client: &Client,
-        station: usize,
-        namespace: &std::path::Path,
+        namespace: &Path,
+        ledger: &mut Ledger,
     ) -> Result<(), LabError> {
+        if self.named(&client.workload.name).is_some() {
+            return Ok(());
+        }
+        let Site {
+            folder,
+            options,
+            clock,
+            inbox,
+            ..
+        } = &*self.site;
         let name = client.workload.name.clone();
-        let log = self.folder.log(&format!("workload-{name}"));
+        let (_, address) = &client.target;
+        let log = folder.log(&format!("workload-{name}"));
         let errors = File::options().create(true).append(true).open(&log);
         let errors = errors.map_err(LabError::path("write to", &log))?;
-        let program = &self.options.program;
+        let program = &options.program;
         let mut command = Command::new(program);
         command
             .args(["rhs", "--execute", &std::process::id().to_string()])
@@ -89,30 +106,32 @@ impl Live {
             .arg(namespace)
             .arg("--")
             .arg(program)
-            .args(["nic", "watch", &client.target.1])
+            .args(["nic", "watch", address])
             .args(["--by", client.workload.kind.label()])
             .args(["--every", &client.workload.every.as_millis().to_string()])
-            .args(["--epoch", &self.clock.epoch_nanos().to_string()])
-            .env(family::LAB, self.folder.uid().as_str())
+            .args(["--epoch", &clock.epoch_nanos().to_string()])
+            .env(family::LAB, folder.uid().as_str())
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
             .stderr(errors);
         let what = format!("workload {name}");
-        let ledger_entry = LedgerEntry::Process { what: what.clone() };
-        let started = self.ledger.enter(&ledger_entry, || Ok(command.spawn()));
-        let started = started.map_err(LabError::system("cannot write the ledger"))?;
-        let mut child = started.map_err(|why| LabError::process(&what, why))?;
+        let spawn = || command.spawn().map_err(|why| LabError::process(&what, why));
+        let mut child = ledger.start_process(what.clone(), spawn)?;
         if let Some(stdout) = child.stdout.take() {
-            spawn_reader(name.clone(), stdout, self.sender.clone());
+            spawn_reader(name.clone(), stdout, inbox.clone());
         }
-        self.watchers.push(Watcher {
+        self.running.push(Watcher {
             name,
-            station,
+            station: client.station.0.into(),
             child,
             looks: Vec::new(),
             answered: None,
         });
         Ok(())
+    }
+
+    fn named(&mut self, name: &str) -> Option<&mut Watcher> {
+        self.running.iter_mut().find(|it| it.name == name)
     }
 }
 
