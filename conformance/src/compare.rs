@@ -129,7 +129,7 @@ impl Earlier {
     #[must_use]
     pub fn has_run_of(&self, (name, of): (&str, usize), selection: &Selection) -> bool {
         let runs = selection.runs();
-        let releases = BTreeSet::from_iter(runs.iter().map(|it| it.1)).len();
+        let releases = BTreeSet::from_iter(runs.iter().map(|(_, release)| release)).len();
         self.subject(name, of).is_some_and(|subject| {
             let earlier = subject.runs(releases);
             let mut runs = runs.iter();

@@ -70,7 +70,7 @@ pub use subject::{
     BackendSubject, Check, Database, Factory, Health, Of, PlainReply, Refusal, Shaped, Simulator,
     Subject, Violation,
 };
-pub use suite::{Heard, Listed, list, run_silently, run_with_progress};
+pub use suite::{ListedCase, RowListener, list, run_silently, run_with_progress};
 pub use table::{Line, Outcome, Table};
 pub use timed::{Bound, Timed};
 pub use timeline::Timeline;

@@ -59,7 +59,7 @@ impl Headline {
     pub(crate) fn offer(&mut self, weight: Weight, measurement: Measurement) {
         let last_counts = !matches!(weight, Weight::Time | Weight::Failure);
         let yields = |known: Weight| known < weight || known == weight && last_counts;
-        if self.chosen.as_ref().is_none_or(|it| yields(it.0)) {
+        if self.chosen.as_ref().is_none_or(|(known, _)| yields(*known)) {
             self.chosen = Some((weight, measurement.clone()));
         }
         (self.last, self.has_just_waited) = (Some(measurement), false);

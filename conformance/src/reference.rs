@@ -144,7 +144,7 @@ impl Reference {
                 .split('.')
                 .filter_map(|part| part.parse().ok())
                 .collect();
-            let counts = &mut sections.entry(order).or_insert((name, [0; 5])).1;
+            let (_, counts) = sections.entry(order).or_insert((name, [0; 5]));
             let both = [Some(counts), (fact.mark == "MS").then_some(&mut stated)];
             for counts in both.into_iter().flatten() {
                 counts[0] += 1;

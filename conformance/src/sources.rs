@@ -25,7 +25,7 @@ pub fn document(section: &str, topic: &str) -> Option<(String, bool)> {
     let all = titled.chain(pages.map(|page| (page, format!("{API}{page}"))));
     let topic = topic.to_lowercase();
     let all = all.map(|(title, address)| (address, title.to_lowercase().ends_with(&topic)));
-    all.min_by_key(|it| !it.1)
+    all.min_by_key(|(_, is_about_topic)| !is_about_topic)
 }
 
 /// Returns the address of the document that docs/sources.md links under this title.

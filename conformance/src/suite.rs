@@ -13,11 +13,11 @@ use std::sync::Arc;
 use std::thread;
 
 /// A callback that receives the result of each run as it ends.
-pub type Heard = Arc<dyn Fn(&Row) + Send + Sync>;
+pub type RowListener = Arc<dyn Fn(&Row) + Send + Sync>;
 
 /// A case as lists show it.
 #[derive(Debug, Clone, Serialize)]
-pub struct Listed {
+pub struct ListedCase {
     /// Its id.
     pub id: String,
     /// Its title.
@@ -32,7 +32,7 @@ pub struct Listed {
 
 /// Lists the selected cases, in reading order.
 #[must_use]
-pub fn list(selection: &Selection) -> Vec<Listed> {
+pub fn list(selection: &Selection) -> Vec<ListedCase> {
     let listed = |case: Case| {
         let generations: Vec<_> = selection
             .generations(&case)
@@ -45,7 +45,7 @@ pub fn list(selection: &Selection) -> Vec<Listed> {
             source,
             ..
         } = case;
-        (!generations.is_empty()).then_some(Listed {
+        (!generations.is_empty()).then_some(ListedCase {
             id,
             title,
             clauses,
@@ -62,7 +62,7 @@ pub fn run_silently(
     selection: &Selection,
     factory: &dyn Factory,
     jobs: usize,
-    heard: &Heard,
+    heard: &RowListener,
 ) -> Report {
     let runs = Mutex::new(selection.runs().into_iter());
     let rows = Mutex::new(Vec::new());
@@ -89,7 +89,7 @@ pub fn run_with_progress(
     selection: &Selection,
     factory: Arc<dyn Factory>,
     arguments: &Arguments,
-    heard: &Heard,
+    heard: &RowListener,
 ) -> Report {
     let rows = Arc::new(Mutex::new(Vec::new()));
     let subject = factory.name();

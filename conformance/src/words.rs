@@ -69,7 +69,8 @@ impl<T: Worded> Worded for Option<T> {
 
 impl<A: Worded, B: Worded> Worded for (A, B) {
     fn words(&self) -> String {
-        format!("{} and {}", self.0.words(), self.1.words())
+        let (first, second) = self;
+        format!("{} and {}", first.words(), second.words())
     }
 }
 

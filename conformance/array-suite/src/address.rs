@@ -66,19 +66,26 @@ impl Accounts {
     }
 
     /// Returns the login of an initiator, with the random part and the qualifier of its ISID.
-    pub(super) fn login(&self, address: &Address, index: usize, isid: (u32, u16)) -> Login {
+    pub(super) fn login(
+        &self,
+        address: &Address,
+        index: usize,
+        (isid, qualifier): (u32, u16),
+    ) -> Login {
         let (initiator, in_address) = (self.name(index), address.credentials.as_ref());
         let secret = self.secrets.get(index).or(self.secrets.last());
         let user = self.users.get(index).or(self.users.last());
-        let user = user.or(in_address.map(|it| &it.0)).unwrap_or(&initiator);
-        let secret = secret.or(in_address.map(|it| &it.1));
+        let user = user
+            .or(in_address.map(|(user, _)| user))
+            .unwrap_or(&initiator);
+        let secret = secret.or(in_address.map(|(_, secret)| secret));
         Login {
             portal: address.portal.clone(),
             target: address.target.clone(),
             credentials: secret.map(|secret| (user.clone(), secret.0.clone())),
             initiator,
-            isid: isid.0,
-            qualifier: isid.1,
+            isid,
+            qualifier,
         }
     }
 }

@@ -148,7 +148,7 @@ fn under_type(line: Line, kind: u8, cell: char) -> Case {
     case.unverified_if(|id| {
         is_inferred(
             id.rsplit_once(&format!("type-{kind}-"))
-                .map_or("", |it| it.1),
+                .map_or("", |(_, rest)| rest),
         )
     })
 }

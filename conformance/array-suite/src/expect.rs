@@ -132,7 +132,7 @@ const fn other_registrant(role: Role) -> Role {
 }
 
 fn reserve(action: Action, role: Role, before: Standing) -> Outcome {
-    let named = named_type(action, before.held.map(|held| held.1));
+    let named = named_type(action, before.held.map(|(_, kind)| kind));
     match before.held {
         None => Outcome {
             counted: Some(0),
@@ -147,7 +147,7 @@ fn reserve(action: Action, role: Role, before: Standing) -> Outcome {
 }
 
 fn release(action: Action, role: Role, before: Standing) -> Outcome {
-    let named = named_type(action, before.held.map(|held| held.1));
+    let named = named_type(action, before.held.map(|(_, kind)| kind));
     match before.held {
         Some((_, kind)) if !holds(role, kind) => nothing(Want::Good, before),
         None => nothing(Want::Good, before),
@@ -184,7 +184,7 @@ fn clear(role: Role, _: Standing) -> Outcome {
 }
 
 fn preempt(action: Action, victim: Victim, role: Role, before: Standing) -> Outcome {
-    let named = named_type(action, before.held.map(|held| held.1));
+    let named = named_type(action, before.held.map(|(_, kind)| kind));
     let other = other_registrant(role);
     match (victim, before.held) {
         (Victim::Unknown, _) => nothing(Want::Conflict, before),

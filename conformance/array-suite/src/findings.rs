@@ -61,10 +61,10 @@ impl Findings {
             (Some(Fitness::Fit) | None, None) => None,
         };
         let floor = floor.filter(|(verdict, _)| *verdict >= report.verdict);
-        report.verdict = floor.map_or(report.verdict, |it| it.0);
+        report.verdict = floor.map_or(report.verdict, |(verdict, _)| verdict);
         Self {
             causes: causes(&report.cases),
-            reason: floor.map(|it| it.1),
+            reason: floor.map(|(_, reason)| reason),
             report,
             windows,
             not_restored,
@@ -79,9 +79,15 @@ impl Findings {
         if let Some(windows) = &self.windows {
             let profile = windows.page();
             page.lead = profile.lead.or(page.lead);
-            page.facts
-                .splice(0..0, profile.facts.into_iter().filter(|it| it.0 == "LUN"));
-            page.facts.push(("For Windows", profile.verdict.0));
+            page.facts.splice(
+                0..0,
+                profile
+                    .facts
+                    .into_iter()
+                    .filter(|(label, _)| *label == "LUN"),
+            );
+            let (verdict, _) = profile.verdict;
+            page.facts.push(("For Windows", verdict));
             first += &profile.body;
         }
         page.lead = page.lead.or(self.reason.map(str::to_owned));
@@ -96,7 +102,7 @@ fn causes(rows: &[Row]) -> Vec<Cause> {
         let why = reason(row);
         let (verdict, key) = (row.verdict, cause_of(&why));
         let mut known = causes.iter_mut();
-        match known.find(|it| it.0 == key && it.1.verdict == verdict) {
+        match known.find(|(of, cause)| *of == key && cause.verdict == verdict) {
             Some((_, cause)) => cause.cases.push(row.case.clone()),
             None => {
                 let cases = vec![row.case.clone()];
@@ -111,7 +117,7 @@ fn causes(rows: &[Row]) -> Vec<Cause> {
             }
         }
     }
-    let mut causes: Vec<Cause> = causes.into_iter().map(|it| it.1).collect();
+    let mut causes: Vec<Cause> = causes.into_iter().map(|(_, cause)| cause).collect();
     causes.sort_by_key(|it| std::cmp::Reverse((it.verdict, it.cases.len())));
     causes
 }

@@ -198,8 +198,8 @@ impl Host {
     }
 
     pub(super) fn keys(&mut self, rule: &str) -> Result<Vec<u64>, Problem> {
-        let keys = self.fetch(rule, &Command::read_keys(KEYS_BYTES), Bench::keys)?;
-        Ok(keys.1)
+        let (_, keys) = self.fetch(rule, &Command::read_keys(KEYS_BYTES), Bench::keys)?;
+        Ok(keys)
     }
 
     pub(super) fn reservation(&mut self, rule: &str) -> Result<Option<(u64, u8)>, Problem> {

@@ -61,7 +61,7 @@ use std::time::Instant;
 use libiscsi::{Function, Library};
 
 use bench::Bench;
-use conformance::Listed;
+use conformance::ListedCase;
 use conformance::Row;
 use conformance::{Source, Stop, Verdict};
 use safety::Scratch;
@@ -183,8 +183,8 @@ fn chosen(filter: Option<&str>) -> Vec<Case> {
 
 /// Lists the cases whose id contains the filter, in reading order.
 #[must_use]
-pub fn list(filter: Option<&str>) -> Vec<Listed> {
-    let listed = |case: Case| Listed {
+pub fn list(filter: Option<&str>) -> Vec<ListedCase> {
+    let listed = |case: Case| ListedCase {
         id: case.id,
         title: case.title,
         clauses: &[],

@@ -46,7 +46,12 @@ impl Database {
             settings: Box::default(),
         };
         let mut named = subject.properties.clone();
-        named.retain(|(name, _)| subject.second_properties.iter().all(|it| it.0 != *name));
+        named.retain(|(name, _)| {
+            subject
+                .second_properties
+                .iter()
+                .all(|(second, _)| second != name)
+        });
         named.extend(subject.second_properties.iter().cloned());
         let second = ResourceSettings {
             name: SECOND_NAME.to_owned(),

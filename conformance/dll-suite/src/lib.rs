@@ -15,7 +15,7 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use conformance::{Listed, Report, Row, Stop, Verdict};
+use conformance::{ListedCase, Report, Row, Stop, Verdict};
 use resdll::Tools;
 
 use cases::Case;
@@ -81,8 +81,8 @@ impl Subject<'_> {
 
 /// Lists the cases whose id contains `filter`.
 #[must_use]
-pub fn list(filter: Option<&str>) -> Vec<Listed> {
-    let listed = |case: &Case| Listed {
+pub fn list(filter: Option<&str>) -> Vec<ListedCase> {
+    let listed = |case: &Case| ListedCase {
         id: case.id.to_owned(),
         title: case.title.to_owned(),
         clauses: &[],

@@ -202,7 +202,7 @@ impl Record {
             }
             (_, other) => other,
         };
-        let first = trace.alarm.map(|it| it.1.to_string());
+        let first = trace.alarm.map(|(_, mismatch)| mismatch.to_string());
         self.problems
             .splice(0..0, first.into_iter().chain(trace.later_failures));
         self.problems.extend(trace.doubts);

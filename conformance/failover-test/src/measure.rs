@@ -64,7 +64,7 @@ pub(crate) fn starts(states: &[RoleState], binding: &Binding) -> Vec<(GroupId, F
         let at = arrivals
             .remove(&it.role)
             .filter(|(node, _)| *node == owner)
-            .map_or(it.at, |it| it.1);
+            .map_or(it.at, |(_, arrived)| arrived);
         if !it.is_up {
             arrivals.insert(it.role, (owner, at));
         } else if let Some(host) = hosts.insert(it.role, owner) {
@@ -80,7 +80,7 @@ pub(crate) fn starts(states: &[RoleState], binding: &Binding) -> Vec<(GroupId, F
             ));
         }
     }
-    starts.sort_by_key(|it| time(it.1.at));
+    starts.sort_by_key(|(_, start)| time(start.at));
     starts
 }
 
@@ -113,6 +113,15 @@ fn impact(
     })
 }
 
+/// The parts of the duration of a run.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct RunTimes {
+    pub(crate) steps: Duration,
+    /// The stay for a health check after each step that starts a service on a node for the first
+    /// time.
+    pub(crate) stays: Vec<Duration>,
+}
+
 impl Run {
     pub(crate) fn periods(&self) -> BTreeMap<Place, Period> {
         let acts = Vec::from_iter(self.steps.iter().enumerate().filter(|(_, it)| {
@@ -121,7 +130,7 @@ impl Run {
         let ends = acts
             .iter()
             .skip(1)
-            .map(|it| time(it.1.at))
+            .map(|(_, step)| time(step.at))
             .chain([Timestamp::NEVER]);
         let mut places = Places::default();
         acts.iter()
@@ -203,9 +212,7 @@ impl Run {
         impacts
     }
 
-    /// Returns the time of the steps, and the stay for a health check after each step that starts a
-    /// service on a node for the first time.
-    pub(crate) fn times(&self, binding: &Binding) -> (Duration, Vec<Duration>) {
+    pub(crate) fn times(&self, binding: &Binding) -> RunTimes {
         let (mut checked, mut periods) = (
             BTreeSet::new(),
             Vec::from_iter(self.periods().into_values()),
@@ -220,16 +227,16 @@ impl Run {
                         && it.downtime.length().is_some_and(|it| !it.is_zero())
                         && checked.insert((*role, it.to.clone()))
                 });
-            restarted.map(|it| binding.stay(it.0)).max()
+            restarted.map(|(role, _)| binding.stay(role)).max()
         };
         let stays = periods.iter().filter_map(stay).collect();
         let end = self.steps.iter().map(|it| time(it.until)).max();
         let start = self.steps.first().map(|it| time(it.at));
         let acts = u32::try_from(periods.len()).unwrap_or(u32::MAX);
-        (
-            end.unwrap_or_default().since(start.unwrap_or_default()) + STEP_OVERHEAD * acts,
+        RunTimes {
+            steps: end.unwrap_or_default().since(start.unwrap_or_default()) + STEP_OVERHEAD * acts,
             stays,
-        )
+        }
     }
 
     /// Returns, for each client, the seconds of the outages that begin in a period.

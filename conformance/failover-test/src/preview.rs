@@ -12,7 +12,7 @@ use lab_report::report::{StepType, Verdict};
 use real_cluster::scenario::{Binding, Connection, Job, Terms, Translator};
 use serde::Serialize;
 
-use crate::measure::{Place, Places, Run, time};
+use crate::measure::{Place, Places, Run, RunTimes, time};
 
 /// The default of the longest outage is this much more than twice the longest predicted one.
 const OUTAGE_MARGIN: Duration = Duration::from_secs(60);
@@ -51,9 +51,9 @@ pub struct Preview {
     /// How many steps interrupt each role, by `crm_simulate`; `None` on Windows.
     #[serde(skip)]
     counts: Option<BTreeMap<String, usize>>,
-    /// The predicted time of the steps, and the stay that follows each that restarts roles.
+    /// The predicted times.
     #[serde(skip)]
-    times: (Duration, Vec<Duration>),
+    times: RunTimes,
 }
 
 /// Appends the steps that act on the cluster, in the order in which they are played.
@@ -98,7 +98,7 @@ impl Preview {
             for (role, it) in predicted
                 .impacts(period, binding)
                 .into_iter()
-                .filter(|it| binding.is_service(it.0))
+                .filter(|(role, _)| binding.is_service(*role))
             {
                 preview.terms.allowed.insert(role);
                 preview
@@ -238,9 +238,13 @@ impl Preview {
     }
 
     fn add_times(&mut self) {
-        let stays = self.times.1.iter().map(|it| self.terms.stay.unwrap_or(*it));
+        let stays = self
+            .times
+            .stays
+            .iter()
+            .map(|it| self.terms.stay.unwrap_or(*it));
         self.duration_s = stays
-            .fold(self.times.0, Duration::saturating_add)
+            .fold(self.times.steps, Duration::saturating_add)
             .as_secs_f64();
     }
 
@@ -251,7 +255,7 @@ impl Preview {
         jobs: &[Placed],
         cluster: &mut Connection,
     ) -> Result<(), String> {
-        let all = cluster.forecast(binding, &Vec::from_iter(jobs.iter().map(|it| &it.1)))?;
+        let all = cluster.forecast(binding, &Vec::from_iter(jobs.iter().map(|(_, job)| job)))?;
         self.counts = (!binding.is_windows()).then(BTreeMap::new);
         for ((position, _), it) in jobs.iter().zip(all) {
             let place =
@@ -356,12 +360,12 @@ impl Preview {
             // A role that fails on the target of its move comes back by a failover.
             let mut impacts = run.impacts(&period, binding);
             // A later move in the same period is a failback, which does not count.
-            impacts.dedup_by_key(|it| it.0);
+            impacts.dedup_by_key(|(role, _)| *role);
             let counted = impacts.into_iter().filter(|(_, it)| {
                 (is_failure && it.from != it.to)
                     || (step.verdict == Verdict::Failed && it.from == it.to)
             });
-            counted.for_each(|it| *failovers.entry(it.0).or_default() += 1);
+            counted.for_each(|(role, _)| *failovers.entry(role).or_default() += 1);
             self.losses
                 .get(&place)
                 .into_iter()
@@ -436,8 +440,8 @@ fn check_roles(binding: &Binding, predicted: &Run) -> Result<(), String> {
             predicted
                 .before(at)
                 .into_iter()
-                .filter(|it| !it.1.is_up && is_lost(&it.0))
-                .map(|it| binding.role_name(it.0)),
+                .filter(|(role, state)| !state.is_up && is_lost(role))
+                .map(|(role, _)| binding.role_name(role)),
         );
         if !down.is_empty() {
             return Err(format!(

@@ -123,9 +123,9 @@ impl RecordedStep {
         self.roles = impacts
             .map(|(role, it)| Impact {
                 predicted_s: expected
-                    .extract_if(.., |it| it.0 == role)
+                    .extract_if(.., |(of, _)| *of == role)
                     .next()
-                    .and_then(|it| it.1.online_s),
+                    .and_then(|(_, predicted)| predicted.online_s),
                 ..it
             })
             .collect();
@@ -232,7 +232,7 @@ fn quote_errors(steps: &mut [RecordedStep], periods: &BTreeMap<Place, Period>, t
         if let (Verdict::Passed, Some((_, why))) = (step.verdict, &trace.alarm) {
             step.detail = Some(format!("the test failed after this step: {why}"));
         }
-        for (_, error) in trace.errors.iter().filter(|it| it.0 >= since) {
+        for (_, error) in trace.errors.iter().filter(|(at, _)| *at >= since) {
             if reasons.len() < QUOTED_MAX && !reasons.contains(error) {
                 reasons.push(error.clone());
             }
@@ -412,7 +412,7 @@ impl fmt::Display for Record {
                 f,
                 "  {:<15}{} {:<10}{:<7}{}",
                 step.verdict.label(),
-                it.time.split_once('T').unwrap_or_default().1,
+                it.time.split_once('T').map_or("", |(_, time)| time),
                 step.place(),
                 step.step.label(),
                 step.text

@@ -65,11 +65,14 @@ impl Client {
 
 impl Kind {
     fn of(workload: &Workload, lab: &Lab) -> Result<Self, &'static str> {
-        let role = workload.target.as_ref().and_then(|it| lab.group(&it.0));
+        let role = workload
+            .target
+            .as_ref()
+            .and_then(|(group, _)| lab.group(group));
         let target = workload
             .target
             .as_ref()
-            .and_then(|it| Some(&role?.resource(&it.1)?.kind));
+            .and_then(|(_, resource)| Some(&role?.resource(resource)?.kind));
         let kinds = || {
             role.into_iter()
                 .flat_map(|it| &it.resources)
@@ -180,7 +183,9 @@ impl Drop for ThisMachine {
 
 impl Workstation for ThisMachine {
     fn commands(&self, workload: &Workload) -> Option<(Station, WorkloadCommands)> {
-        let (station, client) = self.writers().find(|it| it.1.name == workload.name)?;
+        let (station, client) = self
+            .writers()
+            .find(|(_, client)| client.name == workload.name)?;
         Some((
             station,
             match &client.kind {
@@ -204,8 +209,8 @@ impl Shell for ThisMachine {
         let node = self
             .aliases
             .iter()
-            .find(|it| Station::from(it.0) == machine)
-            .map(|it| it.1.clone());
+            .find(|(node, _)| Station::from(*node) == machine)
+            .map(|(_, alias)| alias.clone());
         let file = self.writers().find_map(|(station, it)| match &it.kind {
             Kind::Share(file) if station == machine => Some(Arc::clone(file)),
             _ => None,

@@ -63,9 +63,9 @@ pub struct Answer {
 const CHECK_CONDITION: c_int = 2;
 
 impl Answer {
-    pub(crate) fn new(status: c_int, sense: (u32, c_int), data: Vec<u8>) -> Self {
-        let key = u8::try_from(sense.0).unwrap_or(u8::MAX);
-        let code = u16::try_from(sense.1).unwrap_or(u16::MAX);
+    pub(crate) fn new(status: c_int, (key, code): (u32, c_int), data: Vec<u8>) -> Self {
+        let key = u8::try_from(key).unwrap_or(u8::MAX);
+        let code = u16::try_from(code).unwrap_or(u16::MAX);
         Self {
             status: u8::try_from(status).unwrap_or(u8::MAX),
             sense: (status == CHECK_CONDITION).then_some((key, code)),

@@ -2,7 +2,7 @@
 //! the test itself both ask that; `scenario::ready` goes on asking between steps.
 
 use admin_api::{Defect, DefectKind, Snapshot};
-use remote_sessions::Finding;
+use remote_sessions::Requirement;
 
 use crate::cluster::Cluster;
 use crate::look::Look;
@@ -53,7 +53,7 @@ impl Survey {
 
     /// Checks the operator's rights in SQL Server; `None` for a cluster without replicas.
     #[must_use]
-    pub fn sql_rights(&self) -> Option<Finding> {
+    pub fn sql_rights(&self) -> Option<Requirement> {
         let mut looks = self.reports.values();
         looks.find(|it| !it.replicas.is_empty() || !it.sql_error.is_empty())?;
         let of_node = |(alias, look): (&String, &Look)| {
@@ -62,7 +62,11 @@ impl Survey {
         };
         let lacks = Vec::from_iter(self.reports.iter().flat_map(of_node));
         let missing = (!lacks.is_empty()).then(|| lacks.join("; "));
-        Some(Finding::new("rights in SQL Server", missing, SQL_REMEDY))
+        Some(Requirement::new(
+            "rights in SQL Server",
+            missing,
+            SQL_REMEDY,
+        ))
     }
 }
 

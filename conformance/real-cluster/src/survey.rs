@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use base::Generation;
 use lab_file::{ClusterKind, May, RealCluster, Transport};
-use remote_sessions::{Finding, advice, connect_timeout, transcript};
+use remote_sessions::{Requirement, advice, connect_timeout, transcript};
 use serde_json::{Value, json};
 
 use crate::cluster::Cluster;
@@ -49,18 +49,21 @@ pub struct Survey {
 /// Checks the prerequisites for testing a cluster, without changing it. Returns the findings, and
 /// the survey if all nodes answer.
 #[must_use]
-pub fn examine(file: &RealCluster) -> (Vec<Finding>, Option<Survey>) {
+pub fn examine(file: &RealCluster) -> (Vec<Requirement>, Option<Survey>) {
     examine_within(file, None)
 }
 
 /// Checks like [`examine`], but returns after [`connect_timeout`] however many nodes hang. If all
 /// answer, it also reads whether the cluster is ready for a failover test.
 #[must_use]
-pub fn diagnose(file: &RealCluster) -> (Vec<Finding>, Option<Survey>) {
+pub fn diagnose(file: &RealCluster) -> (Vec<Requirement>, Option<Survey>) {
     examine_within(file, Some(connect_timeout()))
 }
 
-fn examine_within(file: &RealCluster, time: Option<Duration>) -> (Vec<Finding>, Option<Survey>) {
+fn examine_within(
+    file: &RealCluster,
+    time: Option<Duration>,
+) -> (Vec<Requirement>, Option<Survey>) {
     let mut cluster = Cluster::new(file);
     let root = journal::root();
     if let Ok(root) = &root {
@@ -73,13 +76,17 @@ fn examine_within(file: &RealCluster, time: Option<Duration>) -> (Vec<Finding>, 
         && let Err(why) = survey.read_roles(&mut cluster)
     {
         let remedy = advice(file.kind, file.transport, &why);
-        findings.push(Finding::new("the states of all roles", Some(why), remedy));
+        findings.push(Requirement::new(
+            "the states of all roles",
+            Some(why),
+            remedy,
+        ));
     }
     findings.extend(survey.iter().flat_map(Survey::for_faults));
     let ledgers = root.and_then(|it| journal::find(&it, &mut cluster));
     let missing = ledgers.and_then(|it| check_empty(&it)).err();
     let remedy = "`looksalive gc` for this cluster, once no run has it";
-    findings.push(Finding::new("an empty ledger", missing, remedy));
+    findings.push(Requirement::new("an empty ledger", missing, remedy));
     record(&findings);
     (findings, survey)
 }
@@ -96,19 +103,19 @@ fn check_empty(ledgers: &Ledgers) -> Result<(), String> {
 pub(crate) fn fit(cluster: &mut Cluster, paused: Paused) -> Result<Survey, String> {
     let (findings, survey) = take(cluster, paused);
     record(&findings);
-    let complaints: Vec<String> = findings.iter().filter_map(Finding::complaint).collect();
+    let complaints: Vec<String> = findings.iter().filter_map(Requirement::complaint).collect();
     survey
         .filter(|_| complaints.is_empty())
         .ok_or_else(|| complaints.join("\n"))
 }
 
-fn record(findings: &[Finding]) {
-    for complaint in findings.iter().filter_map(Finding::complaint) {
+fn record(findings: &[Requirement]) {
+    for complaint in findings.iter().filter_map(Requirement::complaint) {
         transcript::write("", "error", &complaint);
     }
 }
 
-fn take(cluster: &mut Cluster, paused: Paused) -> (Vec<Finding>, Option<Survey>) {
+fn take(cluster: &mut Cluster, paused: Paused) -> (Vec<Requirement>, Option<Survey>) {
     let (mut findings, mut reports) = (Vec::new(), Vec::new());
     for (alias, answers) in cluster.describe() {
         let needs = format!("{alias} as a member that answers");
@@ -118,7 +125,7 @@ fn take(cluster: &mut Cluster, paused: Paused) -> (Vec<Finding>, Option<Survey>)
         let missing = node.map(|it| reports.push(it)).err();
         let why = missing.as_deref().unwrap_or_default();
         let remedy = advice(cluster.file.kind, cluster.file.transport, why);
-        findings.push(Finding::new(needs, missing, remedy));
+        findings.push(Requirement::new(needs, missing, remedy));
     }
     let mut holders = reports.iter().map(|it| it.setup.holder.trim());
     let other = holders.find(|it| !it.is_empty() && *it != cluster.holder);
@@ -126,7 +133,7 @@ fn take(cluster: &mut Cluster, paused: Paused) -> (Vec<Finding>, Option<Survey>)
         let missing = Some(lock::held_by(other));
         // Whatever else is missing may be that test's doing, and must not be repaired.
         return (
-            vec![Finding::new(
+            vec![Requirement::new(
                 "the cluster for itself",
                 missing,
                 lock::REMEDY,
@@ -263,7 +270,7 @@ impl Survey {
         what == May::Read || self.file.may.contains(&what)
     }
 
-    pub(crate) fn findings(&self, paused: Paused) -> Vec<Finding> {
+    pub(crate) fn findings(&self, paused: Paused) -> Vec<Requirement> {
         let nodes = || self.look.nodes.iter();
         let once = |name: &&String| self.members.iter().filter(|it| it.name == **name).count() == 1;
         let strange = listed("not so", nodes().map(|it| &it.name).filter(|it| !once(it)));
@@ -286,9 +293,9 @@ impl Survey {
             false => "start or resume them",
         };
         let mut findings = vec![
-            Finding::new("each node once in the file", strange, "correct `nodes`"),
-            Finding::new("all nodes up", down, remedy),
-            Finding::new("nodes of one release", mixed, "finish the upgrade"),
+            Requirement::new("each node once in the file", strange, "correct `nodes`"),
+            Requirement::new("all nodes up", down, remedy),
+            Requirement::new("nodes of one release", mixed, "finish the upgrade"),
         ];
         if !self.file.may.is_empty() {
             findings.extend(self.for_changes());
@@ -296,13 +303,13 @@ impl Survey {
         findings
     }
 
-    fn for_changes(&self) -> Vec<Finding> {
+    fn for_changes(&self) -> Vec<Requirement> {
         let groups = || self.look.groups.iter().map(|it| &it.name);
         let like_ours = |name: &&String| Own::in_cases(&name.to_lowercase()).is_some();
         let resources = self.look.resources.iter().map(|it| &it.name);
         let taken = listed("it has", groups().chain(resources).filter(like_ours));
         let remedy = "remove or rename what no ledger of this machine knows";
-        let mut findings = vec![Finding::new("names with la- for itself", taken, remedy)];
+        let mut findings = vec![Requirement::new("names with la- for itself", taken, remedy)];
         // Creating the suite's own groups disturbs no other role.
 
         if !self.allows(May::DisturbRoles) && !is_harmless(&self.file) {
@@ -315,14 +322,18 @@ impl Survey {
                 .filter(|it| !spare.eq_ignore_ascii_case(it));
             let roles = listed("it has", roles.chain(storage));
             let remedy = "add `disturb-roles` to `may` if they may move and go offline";
-            findings.push(Finding::new("a cluster without other roles", roles, remedy));
+            findings.push(Requirement::new(
+                "a cluster without other roles",
+                roles,
+                remedy,
+            ));
         }
         findings
     }
 
     /// Checks the prerequisite of one kind of fault. If the prerequisite is missing, only the cases
     /// with that fault are inconclusive.
-    pub(crate) fn for_fault(&self, fault: May) -> Option<Finding> {
+    pub(crate) fn for_fault(&self, fault: May) -> Option<Requirement> {
         let (needs, missing, remedy) = match fault {
             May::Partition => (
                 "a firewall on every node",
@@ -344,10 +355,10 @@ impl Survey {
             ),
             _ => return None,
         };
-        Some(Finding::new(needs, missing.clone(), remedy))
+        Some(Requirement::new(needs, missing.clone(), remedy))
     }
 
-    pub(crate) fn for_faults(&self) -> impl Iterator<Item = Finding> {
+    pub(crate) fn for_faults(&self) -> impl Iterator<Item = Requirement> {
         let faults = [
             May::StopService,
             May::KillService,
@@ -363,10 +374,10 @@ impl Survey {
             .chain(margins.into_iter().flatten().flatten())
     }
 
-    fn witness_health(&self) -> Option<Finding> {
+    fn witness_health(&self) -> Option<Requirement> {
         let it = self.look.witness.as_ref()?;
         let missing = (it.state != State::Online).then(|| format!("{} is {}", it.name, it.state));
-        Some(Finding::new(
+        Some(Requirement::new(
             "a witness that is online",
             missing,
             WITNESS_REMEDY,
@@ -374,10 +385,10 @@ impl Survey {
     }
 
     /// Checks that all network interfaces are up. Only Windows reports their states.
-    pub(crate) fn network_health(&self) -> Option<Finding> {
+    pub(crate) fn network_health(&self) -> Option<Requirement> {
         let missing = listed("not so", self.setup.broken_interfaces.iter());
         let remedy = "repair them; the loss of another network may split the cluster";
-        let finding = Finding::new("network interfaces that are up", missing, remedy);
+        let finding = Requirement::new("network interfaces that are up", missing, remedy);
         (self.file.kind == ClusterKind::Windows).then_some(finding)
     }
 
@@ -389,7 +400,7 @@ impl Survey {
         margins
             .iter()
             .flatten()
-            .find_map(Finding::complaint)
+            .find_map(Requirement::complaint)
             .or(lost)
     }
 

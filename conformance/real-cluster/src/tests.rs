@@ -9,7 +9,7 @@ use std::time::Duration;
 use base::Generation::V2022;
 use conformance::{Case, Lab, Observation, Stop, Trial, all_cases};
 use lab_file::{ClusterKind, Hooks, May, RealCluster};
-use remote_sessions::Finding;
+use remote_sessions::Requirement;
 
 use crate::dialect::Dialect;
 use crate::hazards::weakness;
@@ -174,7 +174,7 @@ fn roles_of_others_need_a_word_and_names_like_ours_are_never_taken() {
         survey
             .findings(crate::survey::Paused::Refused)
             .iter()
-            .filter_map(Finding::complaint)
+            .filter_map(Requirement::complaint)
             .collect::<String>()
     };
     let beside = [May::OwnGroups, May::DisturbRoles];

@@ -136,9 +136,10 @@ fn groups_that_avoid_each_other_share_the_last_node() -> Case {
             if enforced.is_some() {
                 trial.answer("{ do: set, property: ClusterEnforcedAntiAffinity, value: 0 }")?;
             }
-            let owners = (trial.owner("one")?, trial.owner("two")?);
-            trial.check("they start apart", owners.0 != owners.1)?;
-            trial.power_off(&[owners.1])?;
+            let first = trial.owner("one")?;
+            let second = trial.owner("two")?;
+            trial.check("they start apart", first != second)?;
+            trial.power_off(&[second])?;
             trial.within(EVENTUALLY, "both run on the last node", |seen| {
                 seen.online("one") && seen.online("two")
             })

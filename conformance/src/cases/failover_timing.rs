@@ -199,7 +199,7 @@ fn node_loss_moves_the_group() -> Case {
                 is_moved(seen) && seen.runs_on_owner("app")
             })?;
             // A node that was only cut off may still be arbitrating.
-            let stopped = timers.disturbed(&timers.arbitrated()).range().1;
+            let (_, stopped) = timers.disturbed(&timers.arbitrated()).range();
             trial.within(stopped, "it runs nowhere else", |seen| seen.online("app"))
         }),
     }
@@ -261,7 +261,8 @@ fn a_split_is_decided_in_time() -> Case {
             })?;
             // Windows starts the group without waiting for the losing side, which may still be
             // arbitrating and running the group.
-            let stopped = timers.moved(&decided).plus(start.0, start.1);
+            let (setting, limit) = start;
+            let stopped = timers.moved(&decided).plus(setting, limit);
             trial.measure(
                 &mut watch,
                 ("only that side runs the group", &stopped),

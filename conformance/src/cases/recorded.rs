@@ -75,7 +75,7 @@ fn place(trial: &mut Trial<'_>, places: &[(&str, &str)], bound: Duration) -> Res
         places
             .iter()
             .filter(|it| has_not_started(seen, it))
-            .map(|it| it.1),
+            .map(|(_, node)| *node),
     );
     let able = seen.calls.iter().find(|it| {
         it.entry == EntryName::Online && !it.failed && !unable.contains(&it.node.as_str())

@@ -19,6 +19,10 @@ const OPERATION: Duration = secs(20);
 /// The name of a setting, and the maximum time that it allows for a step.
 type Step = (&'static str, Duration);
 
+fn plus(before: &Bound, (setting, limit): Step) -> Bound {
+    before.plus(setting, limit)
+}
+
 #[derive(Debug)]
 pub(super) struct Timers {
     /// The time from a node's last heartbeat until the others have a membership without it.
@@ -39,17 +43,17 @@ impl Timers {
 
     /// Returns the removal bound plus the time to win the witness.
     pub(super) fn arbitrated(&self) -> Bound {
-        self.removal.plus(self.arbitration.0, self.arbitration.1)
+        plus(&self.removal, self.arbitration)
     }
 
     /// Returns `before` plus the time to fence the lost node.
     pub(super) fn moved(&self, before: &Bound) -> Bound {
-        before.plus(self.fencing.0, self.fencing.1)
+        plus(before, self.fencing)
     }
 
     /// Returns `before` plus the timeouts of all later regroup stages.
     pub(super) fn disturbed(&self, before: &Bound) -> Bound {
-        before.plus(self.later_stages.0, self.later_stages.1)
+        plus(before, self.later_stages)
     }
 
     /// Reads the timers of Windows (reference 6.1, 6.2 and 10). A regroup timer that the PowerShell

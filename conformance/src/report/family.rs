@@ -34,9 +34,11 @@ pub(super) struct Family<'a> {
 impl<'a> Family<'a> {
     pub(super) fn of(row: &'a Row) -> Self {
         let component = row.component();
-        let place = FIRST.iter().take_while(|it| !it.1.contains(&component));
+        let place = FIRST
+            .iter()
+            .take_while(|(_, components)| !components.contains(&component));
         let place = place.count();
-        let name = FIRST.get(place).map_or(component, |it| it.0);
+        let name = FIRST.get(place).map_or(component, |(name, _)| name);
         Self { place, name }
     }
 

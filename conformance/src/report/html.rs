@@ -114,12 +114,12 @@ impl<'a> Column<'a> {
 fn ran<'a>(columns: &'a [Column<'a>]) -> impl Iterator<Item = (&'a Column<'a>, &'a Row)> {
     let all = columns.iter();
     let all = all.flat_map(|column| column.rows.iter().map(move |row| (column, *row)));
-    all.filter(|it| it.1.verdict != Verdict::NotApplicable)
+    all.filter(|(_, row)| row.verdict != Verdict::NotApplicable)
 }
 
 /// Returns the runs that did not pass: new failures, then inconclusive runs, then known failures.
 fn open<'a>(columns: &'a [Column<'a>]) -> Vec<(&'a Column<'a>, &'a Row)> {
-    let mut open = Vec::from_iter(ran(columns).filter(|it| it.1.verdict > Verdict::Passed));
+    let mut open = Vec::from_iter(ran(columns).filter(|(_, row)| row.verdict > Verdict::Passed));
     open.sort_by_key(|(_, it)| {
         (
             it.has_failed_as_known(),
@@ -198,14 +198,16 @@ fn facts(reports: &[Report]) -> Vec<(&'static str, String)> {
             .map(|it| ("Resumed", it.to_string()));
         for (label, fact) in report.facts().into_iter().chain(compared).chain(resumed) {
             let fact = (report.name(), fact);
-            match facts.iter_mut().find(|it| it.0 == label) {
+            match facts.iter_mut().find(|(known, _)| *known == label) {
                 Some((_, known)) => known.push(fact),
                 None => facts.push((label, vec![fact])),
             }
         }
     }
     let text = |all: Vec<(&str, String)>| match all.first() {
-        Some((_, first)) if all.len() == reports.len() && all.iter().all(|it| it.1 == *first) => {
+        Some((_, first))
+            if all.len() == reports.len() && all.iter().all(|(_, text)| text == first) =>
+        {
             first.clone()
         }
         _ => Vec::from_iter(all.iter().map(|(name, it)| format!("{name}: {it}"))).join("\n"),

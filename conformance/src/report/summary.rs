@@ -88,7 +88,11 @@ fn shown<'a>(rows: &[&'a Row]) -> Vec<Vec<&'a Row>> {
         cases.push((rank, runs));
     }
     cases.sort_by_key(|(rank, _)| *rank);
-    cases.into_iter().take(ROWS_MAX).map(|it| it.1).collect()
+    cases
+        .into_iter()
+        .take(ROWS_MAX)
+        .map(|(_, runs)| runs)
+        .collect()
 }
 
 /// Writes the runs of a case that expect different values, if `is_whole`, and else only the worst.
@@ -211,7 +215,7 @@ mod tests {
     use base::Generation;
 
     use super::*;
-    use crate::{Heard, Html, Selection, Simulator, run_silently};
+    use crate::{Html, RowListener, Selection, Simulator, run_silently};
 
     fn run(filter: &str) -> Report {
         let selection = Selection {
@@ -219,7 +223,7 @@ mod tests {
             generation: Some(Generation::V2022),
             ..Selection::default()
         };
-        let nobody: Heard = Arc::new(|_| {});
+        let nobody: RowListener = Arc::new(|_| {});
         run_silently(&selection, &Simulator, 1, &nobody)
     }
 
@@ -247,7 +251,7 @@ mod tests {
             filter: Some("failover-timing/default-detection".to_owned()),
             ..Selection::default()
         };
-        let nobody: Heard = Arc::new(|_| {});
+        let nobody: RowListener = Arc::new(|_| {});
         let report = run_silently(&selection, &Simulator, 1, &nobody);
         for text in [Summary(&report).to_string(), Html(&report).to_string()] {
             for time in ["5.880 s", "10.880 s", "20.880 s"] {

@@ -45,16 +45,16 @@ impl Trial<'_> {
         &mut self,
         what: &str,
         (shortest, longest): (Duration, Duration),
-        bounds: (Duration, Duration),
+        (lower, upper): (Duration, Duration),
     ) -> Result<(), Stop> {
         let time = (shortest + longest) / 2;
-        let (least, most, took) = (bounds.0.words(), bounds.1.words(), time.words());
+        let (least, most, took) = (lower.words(), upper.words(), time.words());
         let text = format!("{what} takes {least} to {most}, and it took {took}");
         // Allow for lateness on both sides: the start and the end of the measured time may each be
         // observed late.
         let late = self.subject.lateness() + longest.saturating_sub(time);
-        let fits = bounds.0.saturating_sub(late) <= time && time <= bounds.1 + late;
-        let is_excused = fits && (shortest < bounds.0 || bounds.1 < longest);
+        let fits = lower.saturating_sub(late) <= time && time <= upper + late;
+        let is_excused = fits && (shortest < lower || upper < longest);
         if is_excused && late > LATENESS_MAX {
             return Err(Stop::Inconclusive(format!(
                 "{text}, which may be {} off at this speed; give a lower --speed",

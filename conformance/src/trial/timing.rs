@@ -25,7 +25,8 @@ type Span = (Duration, Duration);
 #[derive(Debug)]
 pub struct Stopwatch {
     /// The subject's time before and after the fault was injected.
-    fault: Span,
+    before_fault: Duration,
+    after_fault: Duration,
     /// The minimum and maximum time of the previous measurement.
     reached: Span,
 }
@@ -40,7 +41,8 @@ impl Trial<'_> {
         let before = self.seen().at;
         self.fault(fault)?;
         Ok(Stopwatch {
-            fault: (before, self.seen().at),
+            before_fault: before,
+            after_fault: self.seen().at,
             reached: Span::default(),
         })
     }
@@ -55,7 +57,8 @@ impl Trial<'_> {
         (what, bound): (&str, &Bound),
         until: impl FnMut(&Observation) -> bool,
     ) -> Result<(), Stop> {
-        let took = self.time(watch, bound.range().1 + OVERTIME, until);
+        let (_, most) = bound.range();
+        let took = self.time(watch, most + OVERTIME, until);
         self.compare(watch, (what, bound), Duration::ZERO, took)
     }
 
@@ -88,7 +91,7 @@ impl Trial<'_> {
     ) -> Result<(), Stop> {
         let (earliest, latest) = bound.range();
         if took.is_none_or(|(least, most)| least < earliest || latest < most) {
-            let start = watch.fault.0;
+            let start = watch.before_fault;
             self.timeline.expect(start + earliest, start + latest);
         }
         let expected = format!("{what} after {} to {}", earliest.words(), latest.words());
@@ -139,8 +142,8 @@ impl Trial<'_> {
         // at any time since the previous poll.
         let late = self.subject.lateness();
         let least = if late.is_zero() { now } else { unmet };
-        let least = least.saturating_sub(watch.fault.1 + late);
-        let polled = (least, now.saturating_sub(watch.fault.0));
+        let least = least.saturating_sub(watch.after_fault + late);
+        let polled = (least, now.saturating_sub(watch.before_fault));
         let (least, most) = self.subject.stopwatch().unwrap_or(polled);
         watch.reached = (watch.reached.0.max(least), most);
         Some(watch.reached)

@@ -57,7 +57,10 @@ impl Trial<'_> {
         });
         let took = self.subject.stopwatch().filter(|_| held);
         self.times.extend(took.map(|it| Timed::between(what, it)));
-        let waited = took.map_or_else(|| self.subject.elapsed().saturating_sub(began), |it| it.1);
+        let waited = took.map_or_else(
+            || self.subject.elapsed().saturating_sub(began),
+            |(_, most)| most,
+        );
         let expected = format!("within {}", bound.words());
         let claim = format!("{what} {expected}");
         // What was true from the start has taken no time that could be measured.

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use base::Generation;
-use conformance::{Heard, Row, Selection, Simulator, Verdict, run_silently};
+use conformance::{Row, RowListener, Selection, Simulator, Verdict, run_silently};
 
 /// Returns whether a case does not apply because it needs real processes.
 fn needs_machine(row: &Row) -> bool {
@@ -18,7 +18,7 @@ fn every_case_passes_on_every_release() {
         generation: test_depth::choose(Some(Generation::V2025), None),
         ..Selection::default()
     };
-    let nobody: Heard = Arc::new(|_| {});
+    let nobody: RowListener = Arc::new(|_| {});
     let jobs = std::thread::available_parallelism().map_or(1, usize::from);
     let report = run_silently(&all, &Simulator, jobs, &nobody);
     assert_eq!(report.cases.len(), all.runs().len());

@@ -34,7 +34,9 @@ impl Disk {
 
     fn all<'a>(&'a self, key: &'a str) -> impl Iterator<Item = &'a str> {
         let pairs = self.0.lines().filter_map(|line| line.split_once(' '));
-        pairs.filter(move |it| it.0 == key).map(|it| it.1.trim())
+        pairs
+            .filter(move |(name, _)| *name == key)
+            .map(|(_, value)| value.trim())
     }
 
     pub(super) fn get<'a>(&'a self, key: &'a str) -> Option<&'a str> {

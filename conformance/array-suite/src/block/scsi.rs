@@ -65,8 +65,8 @@ pub(super) fn answer(output: Output) -> Result<Answer, String> {
         Some("check condition") => sense(&messages).map(request::check_condition),
         name => STATUSES
             .iter()
-            .find(|it| Some(it.0) == name)
-            .map(|it| request::status(it.1)),
+            .find(|(known, _)| Some(*known) == name)
+            .map(|(_, status)| request::status(*status)),
     };
     answer.ok_or_else(|| output.failure("sg_raw"))
 }

@@ -143,7 +143,7 @@ impl Borrowed {
             };
             send(Out::new(REGISTER_AND_IGNORE, 0, key))?;
             // A reservation for all registrants is reported with key zero.
-            if let Some((_, kind)) = held.take_if(|it| it.0 == key || it.0 == 0) {
+            if let Some((_, kind)) = held.take_if(|(holder, _)| *holder == key || *holder == 0) {
                 send(Out::new(RESERVE, key, 0).of_type(kind))?;
             }
         }

@@ -67,7 +67,11 @@ impl Survey {
             Ok(())
         })?;
         // A holder is registered too, but a defective array may not list it.
-        let holder = survey.found.held.map(|it| it.0).filter(|key| *key != 0);
+        let holder = survey
+            .found
+            .held
+            .map(|(key, _)| key)
+            .filter(|key| *key != 0);
         survey.found.keys.extend(holder);
         Ok(survey)
     }
@@ -208,7 +212,9 @@ impl Guard {
         let start = Instant::now();
         let (errors, keys) = loop {
             let (errors, keys) = self.restore_once(lun, borrowed);
-            let is_silent = errors.iter().any(|it| matches!(it.1, Problem::NoReply(_)));
+            let is_silent = errors
+                .iter()
+                .any(|(_, problem)| matches!(problem, Problem::NoReply(_)));
             if !is_silent || start.elapsed() > RESTORE_TIMEOUT {
                 break (errors, keys);
             }

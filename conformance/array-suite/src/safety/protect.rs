@@ -111,7 +111,7 @@ fn refuse(luns: &[Lun], surveys: &[Survey], options: &Options) -> Result<(), Str
     }
     let refusals = luns.iter().zip(surveys);
     let refusals: Vec<_> = refusals
-        .flat_map(|it| it.1.refusal(it.0, options))
+        .flat_map(|(lun, survey)| survey.refusal(lun, options))
         .collect();
     match refusals.is_empty() {
         true => Ok(()),

@@ -81,8 +81,10 @@ pub(super) fn find(host: &mut Host, size: Capacity) -> Result<Option<&'static st
         head.get(offset..)
             .is_some_and(|it: &[u8]| it.starts_with(magic))
     };
-    let known = SIGNATURES.iter().find(|it| is_at(it.1, it.2));
-    Ok(has_data.then(|| known.map_or("data of an unknown format", |it| it.0)))
+    let known = SIGNATURES
+        .iter()
+        .find(|(_, offset, magic)| is_at(*offset, magic));
+    Ok(has_data.then(|| known.map_or("data of an unknown format", |(format, ..)| format)))
 }
 
 /// Returns the numbers of the pieces to read, out of so many. Since disks fill from their start,

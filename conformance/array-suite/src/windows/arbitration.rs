@@ -109,7 +109,7 @@ type Contender<'a> = (&'a mut Host, u64);
 
 fn round(hosts: &mut [Host]) -> Step {
     let mut all: Vec<Contender<'_>> = hosts.iter_mut().zip((1..).map(own_key)).collect();
-    let keys: Vec<u64> = all.iter().map(|it| it.1).collect();
+    let keys: Vec<u64> = all.iter().map(|(_, key)| *key).collect();
     let rule = "nodes must be able to register at the same time";
     let registered = at_once(&mut all, |host, key| host.succeeds(rule, &register(key)));
     registered.into_iter().collect::<Step>()?;
@@ -156,7 +156,8 @@ fn race(
         let actual = format!("{}, and no node got GOOD", explained(&replies[0]));
         return Err(host.wrong(rule, &command(*key), "GOOD for one node", actual));
     };
-    let (name, owner) = (all[winner].0.name.clone(), all[winner].1);
+    let (ref host, owner) = all[winner];
+    let name = host.name.clone();
     for (at, ((host, key), reply)) in all.iter().zip(&replies).enumerate() {
         if at != winner && !Want::Conflict.takes(reply) {
             let expected = format!("RESERVATION CONFLICT, since {name} got GOOD");

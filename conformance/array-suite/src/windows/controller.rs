@@ -86,7 +86,7 @@ impl Owner {
     ) -> Result<(), Problem> {
         let (interval, mut served_at, mut path) = (disk.options.timing.interval, Instant::now(), 0);
         while !disk.options.interrupt.load(Ordering::SeqCst) {
-            let (node, ended_at) = (&mut disk.lun.hosts[0], triggered.get().map(|it| it.0));
+            let (node, ended_at) = (&mut disk.lun.hosts[0], triggered.get().map(|(at, _)| *at));
             let host = match node.paths.len() {
                 0 => node,
                 count => &mut node.paths[path % count],

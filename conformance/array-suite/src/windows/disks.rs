@@ -36,7 +36,8 @@ pub(super) fn same_identity(disk: &mut Disk<'_>) -> Result<(), Problem> {
     let first = disk.lun.identity.parts();
     disk.lun.each_port(|host| {
         let mut parts = first.iter().zip(Identity::read(host)?.parts());
-        let Some(((command, expected), (_, actual))) = parts.find(|(one, two)| one.1 != two.1)
+        let Some(((command, expected), (_, actual))) =
+            parts.find(|((_, expected), (_, actual))| expected != actual)
         else {
             return Ok(());
         };
@@ -78,7 +79,11 @@ fn one_disk(disks: &mut [Disk<'_>], at: usize) -> Outcome {
     }
     lun.each_view(|host| host.reads(ONE_DISK, scratch, &mark))?;
     let name = lun.name().to_owned();
-    for (_, other) in disks.iter_mut().enumerate().filter(|it| it.0 != at) {
+    for (_, other) in disks
+        .iter_mut()
+        .enumerate()
+        .filter(|(place, _)| *place != at)
+    {
         let (host, read) = (&mut other.lun.hosts[0], other.scratch.read_command());
         let rule = "a disk must have the same identity on every node and path";
         if other.scratch.contents(host, rule)? == mark {

@@ -143,7 +143,7 @@ fn slow_calls(it: &mut Monitor<'_>) -> Result<Vec<(&'static str, Duration)>, Sto
         .times
         .iter()
         .skip(1)
-        .filter(|it| it.1 > ADVISED)
+        .filter(|(_, took)| *took > ADVISED)
         .copied()
         .collect())
 }
@@ -157,7 +157,7 @@ fn entry_point_times(it: &mut Monitor<'_>) -> Outcome {
     };
     for (entry, took) in slow_calls(&mut Monitor::start(it.subject)?)? {
         let why = format!("{entry} took {took:?}; move slow work to a worker thread");
-        check(first.iter().all(|it| it.0 != entry), why)?;
+        check(first.iter().all(|(slow, _)| *slow != entry), why)?;
     }
     Err(Stop::Inconclusive(format!(
         "{entry} took {took:?}, but only in one of two runs; repeat on an idle computer"

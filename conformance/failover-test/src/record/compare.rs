@@ -45,7 +45,7 @@ impl Times {
                 .map(|(name, it)| (format!("client {name} has no answer for"), it));
             for (what, seconds) in roles
                 .chain(clients)
-                .filter_map(|it| Some((it.0, it.1.as_f64()?)))
+                .filter_map(|(what, seconds)| Some((what, seconds.as_f64()?)))
             {
                 let known = times
                     .entry(format!(

@@ -77,7 +77,9 @@ impl Record {
     }
 
     fn has_failed_on(&self, role: &str, node: &str) -> bool {
-        self.failed_on.iter().any(|it| it.0 == role && it.1 == node)
+        self.failed_on
+            .iter()
+            .any(|(failed, on)| failed == role && on == node)
     }
 }
 

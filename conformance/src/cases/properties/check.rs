@@ -19,7 +19,8 @@ pub(super) fn verify(trial: &mut Trial<'_>, row: &Row) -> Result<(), Stop> {
     trial.form(&if row.is_own() { lab.program("") } else { lab })?;
     let generation = trial.generation();
     let told = trial.property(None, &row.of(), row.name)?;
-    if !(row.there.0..=row.there.1).contains(&generation) {
+    let (first, last) = row.there;
+    if !(first..=last).contains(&generation) {
         let text = format!(
             "{} is not there, and the answer is {}",
             row.name,

@@ -155,7 +155,8 @@ impl Row {
 
     pub(super) fn generations(&self) -> &'static [Generation] {
         let place = |generation| ALL.iter().position(|it| *it == generation);
-        let range = place(self.there.0).zip(place(self.there.1));
+        let (first, last) = self.there;
+        let range = place(first).zip(place(last));
         let there = range.and_then(|(first, last)| ALL.get(first..=last));
         there.filter(|_| !self.nowhere_else).unwrap_or(ALL)
     }

@@ -73,7 +73,7 @@ pub(super) fn write_all(f: &mut Formatter<'_>, columns: &[Column<'_>]) -> fmt::R
             f,
             "<section class='card family' id={anchor}><h2>{name}</h2>"
         )?;
-        let worst = |runs: &Runs<'_>| runs.iter().map(|it| it.1.verdict).max();
+        let worst = |runs: &Runs<'_>| runs.iter().map(|(_, row)| row.verdict).max();
         let mut cases = Vec::from_iter(cases.into_values());
         cases.sort_by_key(|it| std::cmp::Reverse(worst(it)));
         let applying = cases.partition_point(|it| worst(it) > Some(Verdict::NotApplicable));
@@ -123,15 +123,16 @@ fn write_case(f: &mut Formatter<'_>, runs: &Runs<'_>) -> fmt::Result {
     )?;
     let mut alike: Vec<(Vec<&str>, &Row, Vec<Line<'_>>)> = Vec::new();
     for (head, row) in runs {
-        let (result, lines) = ((row.label(), row.tone(), &row.why), lines(row));
+        let lines = lines(row);
+        let result = (row.label(), row.tone(), &row.why, &lines);
         let mut known = alike.iter_mut();
-        match known.find(|it| (it.1.label(), it.1.tone(), &it.1.why) == result && it.2 == lines) {
+        match known.find(|(_, row, lines)| (row.label(), row.tone(), &row.why, lines) == result) {
             Some((heads, ..)) => heads.push(head),
             None => alike.push((vec![head], row, lines)),
         }
     }
-    let has_values = alike.iter().any(|it| !it.2.is_empty());
-    let has_nodes = runs.iter().any(|it| !it.1.nodes.is_empty());
+    let has_values = alike.iter().any(|(.., lines)| !lines.is_empty());
+    let has_nodes = runs.iter().any(|(_, row)| !row.nodes.is_empty());
     write!(f, "<table class=values>")?;
     if has_values {
         let node = if has_nodes { "node" } else { "" };
@@ -155,7 +156,7 @@ fn write_case(f: &mut Formatter<'_>, runs: &Runs<'_>) -> fmt::Result {
         f.write_str(&cells.join("<tr>"))?;
     }
     write!(f, "</table>")?;
-    let rows = runs.iter().map(|it| it.1);
+    let rows = runs.iter().map(|(_, row)| *row);
     write_sources(
         f,
         &Vec::from_iter(rows.filter(|it| it.verdict != Verdict::NotApplicable)),
@@ -222,7 +223,7 @@ fn write_sources(f: &mut Formatter<'_>, rows: &[&Row]) -> fmt::Result {
             None => Text(it.title).to_string(),
         }));
         let sections = row.source.iter().filter(|_| row.documents.is_empty());
-        sources.extend(sections.map(|it| format!("reference {}", Text(it.0))));
+        sources.extend(sections.map(|(section, _)| format!("reference {}", Text(section))));
     }
     match Vec::from_iter(sources).join(" · ") {
         sources if sources.is_empty() => Ok(()),

@@ -53,9 +53,13 @@ impl Bar<'_> {
         let (case, what) = (self.row.case.as_str(), self.time.what.as_str());
         let place = MAIN
             .iter()
-            .take_while(|it| (it.0, it.1) != (case, what))
+            .take_while(|(of, time, _)| (*of, *time) != (case, what))
             .count();
-        (place, case, MAIN.get(place).map_or(what, |it| it.2))
+        (
+            place,
+            case,
+            MAIN.get(place).map_or(what, |(.., title)| title),
+        )
     }
 
     fn before(&self) -> Option<&Timed> {
@@ -140,7 +144,7 @@ fn write_values(f: &mut Formatter<'_>, columns: &[Column<'_>]) -> fmt::Result {
         };
         match lines
             .iter_mut()
-            .find(|it| (it.0, it.1.verdict) == (measurement, row.verdict))
+            .find(|(known, first, _)| *known == measurement && first.verdict == row.verdict)
         {
             Some((.., heads)) if heads.contains(&column.head.as_str()) => {}
             Some((.., heads)) => heads.push(&column.head),

@@ -116,12 +116,15 @@ fn cell(results: impl Iterator<Item = (Verdict, Tone)>, is_wordy: bool) -> (Tone
         (false, true) => "not applicable",
         (false, false) => "n/a",
     };
-    results.retain(|it| it.0 != Verdict::NotApplicable);
+    results.retain(|(verdict, _)| *verdict != Verdict::NotApplicable);
     let mut tones = [Tone::Bad, Tone::Doubtful, Tone::Good].into_iter();
-    let Some(tone) = tones.find(|tone| results.iter().any(|it| it.1 == *tone)) else {
+    let Some(tone) = tones.find(|tone| results.iter().any(|(_, shown)| shown == tone)) else {
         return (Tone::Muted, nothing.to_owned());
     };
-    let passed = results.iter().filter(|it| it.0 == Verdict::Passed).count();
+    let passed = results
+        .iter()
+        .filter(|(verdict, _)| *verdict == Verdict::Passed)
+        .count();
     let of = match results.len() {
         all if is_wordy => format!(" of {all}"),
         all if all == passed => String::new(),
@@ -146,6 +149,8 @@ fn remarks(rows: &[&Row], is_wordy: bool) -> String {
             format!(", {}", counted(differences, "difference")),
         ),
     ];
-    let shown = remarks.into_iter().filter(|it| is_wordy && it.0 > 0);
-    shown.map(|it| it.1).collect()
+    let shown = remarks
+        .into_iter()
+        .filter(|(count, _)| is_wordy && *count > 0);
+    shown.map(|(_, remark)| remark).collect()
 }

@@ -9,7 +9,7 @@ use std::fs::{File, OpenOptions};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-use durable::seal::{self, Seal, Sum};
+use durable::seal::{self, Checksum, Seal};
 use parking_lot::Mutex;
 
 /// The file that changes are appended to.
@@ -18,7 +18,7 @@ pub(crate) struct Journal {
     path: PathBuf,
     file: File,
     /// All that was written so far.
-    written: Mutex<Sum>,
+    written: Mutex<Checksum>,
     /// The number of bytes that are durable.
     synced: Mutex<u64>,
 }
@@ -34,7 +34,7 @@ impl Journal {
     /// When a file or its folder cannot be written.
     pub(crate) fn create(path: &Path, all: &[u8]) -> io::Result<Self> {
         Seal::write(Seal::Prefix, path, all)?;
-        let sum = Sum::of(all);
+        let sum = Checksum::of(all);
         Ok(Self {
             path: path.to_owned(),
             file: OpenOptions::new().append(true).open(path)?,
@@ -83,6 +83,6 @@ fn what_was_synced_is_sealed() {
     journal.sync(journal.write(b"two").unwrap()).unwrap();
     journal.write(b"three").unwrap();
     assert_eq!(std::fs::read(&path).unwrap(), b"onetwothree");
-    let sealed = Seal::Prefix(Sum::of(b"onetwo"));
+    let sealed = Seal::Prefix(Checksum::of(b"onetwo"));
     assert_eq!(Seal::of(&path).unwrap(), Some(sealed));
 }

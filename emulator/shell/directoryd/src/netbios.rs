@@ -228,7 +228,11 @@ fn segment_in(routes: &str, address: Ipv4Addr) -> Option<Ipv4Addr> {
         let is_ours = mask != 0 && gateway == 0 && u32::from(address) & mask == net;
         is_ours.then_some((mask, Ipv4Addr::from(net | !mask)))
     };
-    routes.lines().filter_map(segment).max().map(|it| it.1)
+    routes
+        .lines()
+        .filter_map(segment)
+        .max()
+        .map(|(_, broadcast)| broadcast)
 }
 
 fn lines(names: &[KeptName]) -> Vec<u8> {

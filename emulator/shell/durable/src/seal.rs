@@ -13,13 +13,13 @@ const EXTENSION: &str = "seal";
 
 /// The length and checksum of some bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Sum {
+pub struct Checksum {
     /// The number of bytes.
     pub length: u64,
     crc: u32,
 }
 
-impl Sum {
+impl Checksum {
     /// Sums up bytes.
     #[must_use]
     pub fn of(bytes: &[u8]) -> Self {
@@ -40,9 +40,9 @@ impl Sum {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Seal {
     /// It has exactly these bytes.
-    Whole(Sum),
+    Whole(Checksum),
     /// It begins with these bytes, as a journal does with its acknowledged records.
-    Prefix(Sum),
+    Prefix(Checksum),
     /// It has at least this length, as a disk has.
     Length(u64),
     /// It ends with the big-endian CRC-32C of its other bytes.
@@ -153,10 +153,10 @@ impl Seal {
     ///
     /// # Errors
     /// The file or its folder cannot be written.
-    pub fn write(seal: fn(Sum) -> Self, file: &Path, content: &[u8]) -> io::Result<()> {
+    pub fn write(seal: fn(Checksum) -> Self, file: &Path, content: &[u8]) -> io::Result<()> {
         let path = path_of(file);
         let new_file = crate::write_beside(file, content)?;
-        let new_seal = crate::write_beside(&path, seal(Sum::of(content)).line().as_bytes())?;
+        let new_seal = crate::write_beside(&path, seal(Checksum::of(content)).line().as_bytes())?;
         remove(file)?;
         crate::rename(&new_file, file)?;
         crate::rename(&new_seal, &path)
@@ -164,11 +164,11 @@ impl Seal {
 
     /// Returns the line of a seal. Its length is fixed, so that [`extend`] can overwrite it.
     fn line(self) -> String {
-        let (kind, Sum { length, crc }) = match self {
+        let (kind, Checksum { length, crc }) = match self {
             Self::Whole(sum) => ("whole", sum),
             Self::Prefix(sum) => ("prefix", sum),
-            Self::Length(length) => ("length", Sum { length, crc: 0 }),
-            Self::Trailer => ("trailer", Sum::default()),
+            Self::Length(length) => ("length", Checksum { length, crc: 0 }),
+            Self::Trailer => ("trailer", Checksum::default()),
         };
         let line = format!("{kind} {length:020} {crc:08x}");
         format!("{line} {:08x}\n", crc32c::crc32c(line.as_bytes()))
@@ -178,7 +178,7 @@ impl Seal {
         let mut numbers = str::from_utf8(line).ok()?.split(' ').skip(1);
         let length = numbers.next()?.parse().ok()?;
         let crc = u32::from_str_radix(numbers.next()?, 16).ok()?;
-        let sum = Sum { length, crc };
+        let sum = Checksum { length, crc };
         let kinds = [
             Self::Whole(sum),
             Self::Prefix(sum),
@@ -196,19 +196,19 @@ impl Seal {
         let length = fs::metadata(file).map_err(Damage::reading(file))?.len();
         let content = || fs::read(file).map_err(Damage::reading(file));
         let is_whole = match self {
-            Self::Whole(Sum { length: least, .. })
-            | Self::Prefix(Sum { length: least, .. })
+            Self::Whole(Checksum { length: least, .. })
+            | Self::Prefix(Checksum { length: least, .. })
             | Self::Length(least)
                 if length < least =>
             {
                 return Err(Flaw::Cut(length, least).of(file));
             }
             Self::Length(_) => true,
-            Self::Whole(sum) => sum.length == length && Sum::of(&content()?) == sum,
+            Self::Whole(sum) => sum.length == length && Checksum::of(&content()?) == sum,
             Self::Prefix(sum) => {
                 let mut content = content()?;
                 content.truncate(usize::try_from(sum.length).unwrap_or(usize::MAX));
-                Sum::of(&content) == sum
+                Checksum::of(&content) == sum
             }
             Self::Trailer => content()?
                 .split_last_chunk()
@@ -249,7 +249,7 @@ pub fn verify_all(folder: &Path) -> Result<(), Damage> {
 ///
 /// # Errors
 /// The journal has no seal, or that cannot be written.
-pub fn extend(journal: &Path, synced: Sum) -> io::Result<()> {
+pub fn extend(journal: &Path, synced: Checksum) -> io::Result<()> {
     let seal = fs::File::options().write(true).open(path_of(journal))?;
     seal.write_all_at(Seal::Prefix(synced).line().as_bytes(), 0)
 }
@@ -282,7 +282,7 @@ fn every_cut_and_flipped_bit_is_blamed_on_the_file_that_has_it() {
     Seal::write(Seal::Prefix, &file, b"first").unwrap();
     fs::write(&file, b"first second").unwrap();
     assert!(verify(&file).unwrap(), "a journal may be ahead of its seal");
-    extend(&file, Sum::of(b"first").and(b" second")).unwrap();
+    extend(&file, Checksum::of(b"first").and(b" second")).unwrap();
     for path in [file.clone(), path_of(&file)] {
         let whole = fs::read(&path).unwrap();
         for bit in 0..whole.len() * 8 {

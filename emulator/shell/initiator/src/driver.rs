@@ -46,7 +46,7 @@ struct Flight {
 }
 
 /// The event that woke the serving loop.
-enum Turn {
+enum Wakeup {
     /// Bytes were received (`true`) or sent (`false`).
     Stepped(Result<bool, LinkError>),
     /// A request arrived, or the last handle to the path was dropped (`None`).
@@ -169,25 +169,25 @@ impl Driver {
             let next = self.next_deadline();
             let takes_more = self.takes_more();
             let turn = tokio::select! {
-                stepped = link.step() => Turn::Stepped(stepped),
-                request = self.incoming.recv(), if takes_more => Turn::Asked(request),
-                () = sleep_until(next) => Turn::Late,
-                () = sleep_until(heard + quiet) => Turn::Quiet,
+                stepped = link.step() => Wakeup::Stepped(stepped),
+                request = self.incoming.recv(), if takes_more => Wakeup::Asked(request),
+                () = sleep_until(next) => Wakeup::Late,
+                () = sleep_until(heard + quiet) => Wakeup::Quiet,
             };
             let done = match turn {
-                Turn::Stepped(Ok(true)) => {
+                Wakeup::Stepped(Ok(true)) => {
                     (heard, pinged) = (Instant::now(), false);
                     self.take(&mut link)
                 }
-                Turn::Stepped(other) => other.map(|_| ()),
-                Turn::Asked(request) => {
+                Wakeup::Stepped(other) => other.map(|_| ()),
+                Wakeup::Asked(request) => {
                     self.closed |= request.is_none();
                     self.waiting.extend(request);
                     Ok(())
                 }
-                Turn::Late => self.expire(&mut link),
-                Turn::Quiet if pinged => Err(LinkError::Silent),
-                Turn::Quiet => {
+                Wakeup::Late => self.expire(&mut link),
+                Wakeup::Quiet if pinged => Err(LinkError::Silent),
+                Wakeup::Quiet => {
                     pinged = true;
                     link.session.ping();
                     Ok(())

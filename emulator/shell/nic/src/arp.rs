@@ -49,9 +49,18 @@ pub(crate) fn is_conflict(frame: &[u8], mac: Mac, address: Ipv4Addr) -> bool {
 }
 
 /// Builds an ARP reply that maps `address` to `mac`.
-pub(crate) fn answer(mac: Mac, address: Ipv4Addr, to: (Mac, Ipv4Addr)) -> Vec<u8> {
-    let asker = (MacAddr::from(to.0), to.1);
-    frame(ArpOperations::Reply, (mac, address), asker, asker.0)
+pub(crate) fn answer(
+    mac: Mac,
+    address: Ipv4Addr,
+    (asker, asker_address): (Mac, Ipv4Addr),
+) -> Vec<u8> {
+    let asker = MacAddr::from(asker);
+    frame(
+        ArpOperations::Reply,
+        (mac, address),
+        (asker, asker_address),
+        asker,
+    )
 }
 
 /// Builds a broadcast ARP request for `target`.
@@ -64,7 +73,7 @@ pub(crate) fn request(mac: Mac, sender: Ipv4Addr, target: Ipv4Addr) -> Vec<u8> {
 fn frame(
     operation: ArpOperation,
     (mac, sender): (Mac, Ipv4Addr),
-    target: (MacAddr, Ipv4Addr),
+    (target_mac, target): (MacAddr, Ipv4Addr),
     destination: MacAddr,
 ) -> Vec<u8> {
     let arp = Arp {
@@ -75,8 +84,8 @@ fn frame(
         operation,
         sender_hw_addr: mac.into(),
         sender_proto_addr: sender,
-        target_hw_addr: target.0,
-        target_proto_addr: target.1,
+        target_hw_addr: target_mac,
+        target_proto_addr: target,
         payload: Vec::new(),
     };
     let mut body = vec![0; ArpPacket::minimum_packet_size()];

@@ -37,23 +37,23 @@ impl Heartbeats {
 
     /// Records an outgoing heartbeat and returns its sequence number, or `None` for a reply that
     /// was already sent.
-    pub(crate) fn number(&mut self, id: RouteId, heartbeat: Heartbeat) -> Option<u32> {
+    pub(crate) fn number(&mut self, id @ (_, peer): RouteId, heartbeat: Heartbeat) -> Option<u32> {
         let route = self.0.entry(id).or_default();
         if heartbeat.reply {
             route.reply = Some(heartbeat);
             let at = route
                 .unanswered
                 .iter()
-                .rposition(|it| it.0 == heartbeat.asked);
-            return Some(route.unanswered.remove(at?)?.1);
+                .rposition(|(asked, _)| *asked == heartbeat.asked);
+            return route.unanswered.remove(at?).map(|(_, sequence)| sequence);
         }
         let before = route.request.replace((heartbeat, Instant::now()));
-        let before = before.filter(|it| it.0 != heartbeat);
-        route.interval = before.map(|it| it.1.elapsed()).or(route.interval);
+        let before = before.filter(|(request, _)| *request != heartbeat);
+        route.interval = before.map(|(_, sent)| sent.elapsed()).or(route.interval);
         route.sequence = route.sequence.wrapping_add(1);
         // Wireshark pairs requests and replies by sequence number alone, so the peer's node number
         // keeps the numbers of the two directions apart.
-        Some(route.sequence.wrapping_add(u32::from(id.1.number()) << 24))
+        Some(route.sequence.wrapping_add(u32::from(peer.number()) << 24))
     }
 
     /// Returns the heartbeats to send for a suspended service: its last reply for each unanswered
@@ -69,10 +69,10 @@ impl Heartbeats {
                 })
             };
             let replies = route.unanswered.iter().rev().filter_map(reply);
-            let request = route
-                .request
-                .filter(|it| route.interval.is_some_and(|every| it.1.elapsed() >= every));
-            due.extend(replies.chain(request.map(|it| it.0)).map(|it| (*id, it)));
+            let request = route.request.zip(route.interval);
+            let request = request
+                .and_then(|((request, sent), every)| (sent.elapsed() >= every).then_some(request));
+            due.extend(replies.chain(request).map(|it| (*id, it)));
         }
         due
     }

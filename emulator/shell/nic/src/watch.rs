@@ -16,7 +16,7 @@ use crate::ECHO_PORT;
 
 /// The kind of probe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Look {
+pub enum ProbeKind {
     /// An ICMP echo request.
     Ping,
     /// A new connection to the echo service, and a round trip of one byte.
@@ -29,14 +29,14 @@ pub enum Look {
 /// # Errors
 /// When this process may not ping.
 pub fn watch(
-    look: Look,
+    look: ProbeKind,
     address: Ipv4Addr,
     every: Duration,
     mut seen: impl FnMut(Instant, bool) -> bool,
 ) -> io::Result<()> {
     let mut pings = match look {
-        Look::Ping => Some(Pings::open()?),
-        Look::Connect => None,
+        ProbeKind::Ping => Some(Pings::open()?),
+        ProbeKind::Connect => None,
     };
     let mut due = Instant::now();
     loop {

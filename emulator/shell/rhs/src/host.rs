@@ -164,8 +164,14 @@ fn open(shared: &Arc<Shared>, resource: ResourceId, spec: ResourceSpec) -> io::R
     let (to_instance, work) = mpsc::channel();
     let to_myself = to_instance.clone();
     let closing = Arc::new(AtomicBool::new(false));
-    let shared_by = (Arc::clone(shared), Arc::clone(&closing));
-    let instance = Instance::open(shared_by.0, resource, spec, to_myself, shared_by.1)?;
+
+    let instance = Instance::open(
+        Arc::clone(shared),
+        resource,
+        spec,
+        to_myself,
+        Arc::clone(&closing),
+    )?;
     shared.instances.lock().insert(
         resource,
         Opened {

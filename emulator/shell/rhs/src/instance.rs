@@ -14,7 +14,7 @@ use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, Sender};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use base::{CallId, EntryName, HeldCalls, ResourceId, code};
 use top::rcm::{
@@ -24,7 +24,7 @@ use top::restype::{Hosted, NameAccount, Runner};
 
 use crate::host::Shared;
 use crate::outside::Hold;
-use crate::plug_in::{Heard, PlugIn};
+use crate::plug_in::{PlugIn, PlugInMessage};
 use crate::program::{Program, Start};
 use crate::server::Published;
 
@@ -46,7 +46,7 @@ pub(crate) enum Work {
     /// The next poll for processes that a DLL has left running is due.
     LookAtLeftovers,
     /// The plug-in of this run number has sent a message.
-    Heard(u64, Heard),
+    Heard(u64, PlugInMessage),
     /// A fault: the resource fails until it is brought online again.
     Break,
     /// A fault: calls of its entry points block.
@@ -87,7 +87,7 @@ pub(crate) struct Instance {
     /// Whether its programs are suspended to emulate stuck I/O.
     is_stuck: bool,
     /// Calls that hang or are slow, each with the end of its delay.
-    held: HeldCalls<(CallId, EntryPoint, Instant)>,
+    held: HeldCalls<held::DelayedCall>,
     /// The Online call that has returned pending because a fault delays it.
     slow_online: Option<CallId>,
     /// Whether the node has closed the resource, possibly with calls still running.

@@ -175,4 +175,4 @@ fn next(from: &mut impl BufRead) -> io::Result<Option<String>> {
 }
 
 /// A message from a plug-in, or the reason why it could not be parsed.
-pub(crate) type Heard = Result<FromPlugIn, String>;
+pub(crate) type PlugInMessage = Result<FromPlugIn, String>;

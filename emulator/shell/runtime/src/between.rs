@@ -6,7 +6,7 @@ use std::fmt::Debug;
 use node::{Effect, NodeSnapshot};
 
 /// A hook that intercepts a node's effects and snapshots before the driver uses them.
-pub trait Between: Debug + Send {
+pub trait Interceptor: Debug + Send {
     /// Returns the effect to perform instead, or `None` to drop it.
     fn effect(&mut self, effect: Effect) -> Option<Effect> {
         Some(effect)
@@ -22,4 +22,4 @@ pub trait Between: Debug + Send {
 #[derive(Debug)]
 pub(crate) struct Nothing;
 
-impl Between for Nothing {}
+impl Interceptor for Nothing {}

@@ -17,7 +17,7 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::time::sleep_until;
 use top::api::{AdminReply, HangPolicy, HangRecovery};
 
-use crate::between::{Between, Nothing};
+use crate::between::{Interceptor, Nothing};
 use crate::clock::Clock;
 use crate::control::{self, Answer, Request};
 use crate::database::Database;
@@ -68,7 +68,7 @@ pub async fn run(options: Options) -> io::Result<HaltReason> {
 ///
 /// # Errors
 /// As [`run`].
-pub async fn run_behind(options: Options, between: Box<dyn Between>) -> io::Result<HaltReason> {
+pub async fn run_behind(options: Options, between: Box<dyn Interceptor>) -> io::Result<HaltReason> {
     let mut stop = signal(SignalKind::terminate())?;
     family::adopt();
     // A supervisor can outlive its proxy, and then ends as a child of the node.
@@ -115,7 +115,7 @@ struct Driver {
     me: NodeId,
     clock: Clock,
     node: Node,
-    between: Box<dyn Between>,
+    between: Box<dyn Interceptor>,
     effects: Vec<Effect>,
     fabric: Port,
     database: Database,
@@ -141,7 +141,7 @@ struct Driver {
 impl Driver {
     async fn boot(
         options: Options,
-        between: Box<dyn Between>,
+        between: Box<dyn Interceptor>,
         inbox: mpsc::Sender<Input>,
     ) -> io::Result<Self> {
         let me = options.config.me;

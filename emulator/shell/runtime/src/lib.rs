@@ -26,7 +26,7 @@ pub mod stream;
 pub mod telemetry;
 pub mod volumes;
 
-pub use between::Between;
+pub use between::Interceptor;
 pub use clock::Clock;
 pub use driver::{run, run_behind};
 pub use options::{DiskPath, INITIATOR_NAME, MountOptions, Options, ServerOptions, initiator_port};

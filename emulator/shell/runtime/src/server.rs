@@ -144,21 +144,28 @@ struct Service {
     /// The folder that emulates the node's local disks.
     own: PathBuf,
     ways: Ways,
-    /// The mounted volumes, each with the number of shares on it. Locked while shares are added or
-    /// removed.
+    /// The mounted volumes. Locked while shares are added or removed.
     mounted: Mutex<Mounted>,
 }
 
-type Mounted = BTreeMap<DiskId, (Mount, usize)>;
+type Mounted = BTreeMap<DiskId, Volume>;
+
+#[derive(Debug)]
+struct Volume {
+    mount: Mount,
+    /// The number of shares on it.
+    shares: usize,
+}
 
 /// Decrements a volume's share count, and unmounts the volume when that reaches zero.
 async fn release_volume(mounted: &mut Mounted, disk: Option<DiskId>) {
-    let Some((disk, (_, shares))) = disk.and_then(|it| Some((it, mounted.get_mut(&it)?))) else {
+    let Some((disk, Volume { shares, .. })) = disk.and_then(|it| Some((it, mounted.get_mut(&it)?)))
+    else {
         return;
     };
     *shares = shares.saturating_sub(1);
     if *shares == 0
-        && let Some((mount, _)) = mounted.remove(&disk)
+        && let Some(Volume { mount, .. }) = mounted.remove(&disk)
     {
         mount.close().await;
     }
@@ -303,7 +310,7 @@ impl Service {
             std::fs::create_dir_all(&folder).map_err(|_| code::PATH_NOT_FOUND)?;
             return Ok(Contents::Folder(folder));
         };
-        if let Some((mount, shares)) = mounted.get_mut(&disk) {
+        if let Some(Volume { mount, shares }) = mounted.get_mut(&disk) {
             *shares += 1;
             return Ok(Contents::Mounted(mount.clone(), path.to_owned()));
         }
@@ -311,7 +318,13 @@ impl Service {
             tracing::error!("the volume of {disk} cannot be mounted: {why}");
             code::UNRECOGNIZED_VOLUME
         })?;
-        mounted.insert(disk, (mount.clone(), 1));
+        mounted.insert(
+            disk,
+            Volume {
+                mount: mount.clone(),
+                shares: 1,
+            },
+        );
         Ok(Contents::Mounted(mount, path.to_owned()))
     }
 
@@ -377,7 +390,12 @@ impl Service {
             };
             return well.then_some(()).ok_or(code::PATH_NOT_FOUND);
         };
-        let mount = self.mounted.lock().await.get(&disk).map(|it| it.0.clone());
+        let mount = self
+            .mounted
+            .lock()
+            .await
+            .get(&disk)
+            .map(|it| it.mount.clone());
         let well = match mount {
             Some(mount) if opens => mount.first_file_opens(&offer.path).await,
             Some(mount) => mount.has_folder(&offer.path).await,

@@ -23,7 +23,7 @@ struct Chunk {
 /// The place of a changed block among the writes, which decides what a crash between them leaves.
 #[derive(Clone, Copy)]
 #[repr(u64)]
-pub(crate) enum Turn {
+pub(crate) enum WriteOrder {
     /// For an entry that gives clusters up, so that no file has free clusters.
     First = 0,
     /// For the old entry of a renamed file, so that the file always has a name.
@@ -148,7 +148,7 @@ impl Cache {
     }
 
     /// Gives the changed block at a byte offset its turn in the next [`Self::write_out`].
-    pub(crate) fn order(&mut self, at: u64, turn: Turn) {
+    pub(crate) fn order(&mut self, at: u64, turn: WriteOrder) {
         let (block, _) = self.locate(at);
         if let Some((_, (end, change))) = self.changed.range_mut(..=block).next_back()
             && block < *end
@@ -184,7 +184,8 @@ impl Cache {
         let mut bytes = vec![0; blocks.clone().count() * size];
         self.disk.read(self.partition.start + first, &mut bytes)?;
         for (block, bytes) in blocks.clone().zip(bytes.chunks(size)) {
-            let (within, bit) = (self.locate(block * size as u64).1, block % CHUNK_BLOCKS);
+            let (_, within) = self.locate(block * size as u64);
+            let bit = block % CHUNK_BLOCKS;
             let chunk = self.chunk(block);
             if chunk.valid >> bit & 1 == 0 {
                 chunk.bytes[within..within + size].copy_from_slice(bytes);
@@ -204,7 +205,7 @@ impl Cache {
     fn write_changes(&mut self) -> io::Result<()> {
         let mut changed = Vec::from_iter(std::mem::take(&mut self.changed));
         changed.sort_by_key(|(_, (_, change))| *change);
-        let is_first = |(_, (_, change)): &(u64, (u64, u64))| *change == Turn::First as u64;
+        let is_first = |(_, (_, change)): &(u64, (u64, u64))| *change == WriteOrder::First as u64;
         let first = changed.partition_point(is_first);
         let mut runs = Vec::new();
         for (start, (end, _)) in changed {

@@ -10,7 +10,7 @@ use std::rc::Rc;
 use fatfs::{Dir, DirEntry, FatType, FileAttributes, FileSystem};
 use smb_server::{FileInfo, SmbError, SmbPath, SmbResult};
 
-use crate::cache::Turn;
+use crate::cache::WriteOrder;
 use crate::disk::{SharedCache, Window, boot_sector};
 use crate::index::Index;
 use crate::moment::{encode, ticks};
@@ -246,7 +246,7 @@ impl<'a> Mounted<'a> {
             file.flush().map_err(failure)
         })?;
         if len < entry.len() {
-            self.cache.borrow_mut().order(at, Turn::First);
+            self.cache.borrow_mut().order(at, WriteOrder::First);
         }
         Ok(())
     }
@@ -289,7 +289,7 @@ impl<'a> Mounted<'a> {
         }
         let (folder, name) = self.unambiguous(path)?;
         folder.remove(&name).map_err(failure)?;
-        self.cache.borrow_mut().order(at, Turn::First);
+        self.cache.borrow_mut().order(at, WriteOrder::First);
         Ok(())
     }
 
@@ -326,7 +326,7 @@ impl<'a> Mounted<'a> {
             rename(&source, &old, &detour)?;
             rename(&folder, &detour, new)?;
         }
-        self.cache.borrow_mut().order(at, Turn::Last);
+        self.cache.borrow_mut().order(at, WriteOrder::Last);
         Ok(())
     }
 

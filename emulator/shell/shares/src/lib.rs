@@ -33,9 +33,11 @@ mod volume;
 pub use admission::Everybody;
 pub use disk::{BlockDisk, ImageFile, lay_out_blank};
 pub use loopback::Users;
-pub use lun::{Execute, Lun, LunAddress, LunError, Outcomes};
+pub use lun::{Execute, Lun, LunAddress, LunError, PendingOutcome};
 pub use mount::Mount;
 pub use proxy::Admission;
 pub use random::Random;
-pub use server::{Contents, FLAG_ACCESS_BASED_ENUMERATION, Listed, ShareError, ShareSpec, Shares};
+pub use server::{
+    Contents, FLAG_ACCESS_BASED_ENUMERATION, ListedShare, ShareError, ShareSpec, Shares,
+};
 pub use volume::MountError;

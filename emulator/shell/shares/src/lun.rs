@@ -35,9 +35,9 @@ pub enum LunError {
 }
 
 /// The future outcome of a command.
-pub type Outcomes = Pin<Box<dyn Future<Output = Outcome> + Send>>;
+pub type PendingOutcome = Pin<Box<dyn Future<Output = Outcome> + Send>>;
 /// A function that sends a command to a LUN and returns its future outcome.
-pub type Execute = Arc<dyn Fn(Command) -> Outcomes + Send + Sync>;
+pub type Execute = Arc<dyn Fn(Command) -> PendingOutcome + Send + Sync>;
 
 /// A unit of an iSCSI target. Must be read and written outside of asynchronous tasks.
 pub struct Lun {
@@ -148,9 +148,10 @@ async fn ask(execute: &Execute, command: Command) -> io::Result<Vec<u8>> {
                 ));
             }
             Outcome::CheckCondition(sense) => {
+                let scsi::Additional(code, qualifier) = sense.additional;
                 last = format!(
-                    "the disk says {:02x}h {:02x}h/{:02x}h",
-                    sense.key as u8, sense.additional.0, sense.additional.1
+                    "the disk says {:02x}h {code:02x}h/{qualifier:02x}h",
+                    sense.key as u8
                 );
             }
             Outcome::Busy | Outcome::TaskSetFull | Outcome::TaskAborted => {

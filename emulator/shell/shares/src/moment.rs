@@ -47,7 +47,8 @@ pub(crate) fn ticks(moment: DateTime) -> u64 {
 pub(crate) fn encode(ticks: u64) -> Option<[u8; 5]> {
     let seconds = i64::try_from((ticks / TICKS).checked_sub(SECONDS_TO_1970)?).ok()?;
     let at = chrono::DateTime::from_timestamp(seconds, 0)?;
-    let year = Some(at.year_ce().1).filter(|it| YEARS.contains(it))? - YEARS.start();
+    let (_, year) = at.year_ce();
+    let year = Some(year).filter(|it| YEARS.contains(it))? - YEARS.start();
     let date = year << 9 | at.month() << 5 | at.day();
     let time = at.hour() << 11 | at.minute() << 5 | (at.second() / 2);
     let hundredths = u8::try_from(ticks % (2 * TICKS) / (TICKS / 100)).ok()?;
@@ -59,8 +60,9 @@ fn from_unix(since: Duration) -> DateTime {
     let seconds = i64::try_from(since.as_secs()).unwrap_or(i64::MAX);
     let at = chrono::DateTime::from_timestamp(seconds, 0).unwrap_or_default();
     let small = |number: u32| u16::try_from(number).unwrap_or(0);
+    let (_, year) = at.year_ce();
     let date = Date {
-        year: small(at.year_ce().1.clamp(*YEARS.start(), *YEARS.end())),
+        year: small(year.clamp(*YEARS.start(), *YEARS.end())),
         month: small(at.month()),
         day: small(at.day()),
     };

@@ -123,7 +123,7 @@ struct Online {
 
 /// A share that is online.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Listed {
+pub struct ListedShare {
     /// Its virtual server.
     pub server: String,
     /// The virtual server's listen address.
@@ -341,11 +341,11 @@ impl Shares {
     }
 
     /// Returns every online share of every virtual server.
-    pub async fn list(&self) -> Vec<Listed> {
+    pub async fn list(&self) -> Vec<ListedShare> {
         let servers = self.servers.lock().await;
         let of_server = |server: &VirtualServer| {
             let (name, at) = (server.name.clone(), server.listener.at);
-            let listed = move |share: &Online| Listed {
+            let listed = move |share: &Online| ListedShare {
                 server: name.clone(),
                 at,
                 share: share.name.clone(),

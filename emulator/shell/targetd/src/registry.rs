@@ -18,7 +18,15 @@ pub(crate) struct ConnectionId(u64);
 struct Entry {
     stream: TcpStream,
     /// The nexus, target port and initiator name, after login.
-    session: Option<(NexusId, PortId, String)>,
+    session: Option<Session>,
+}
+
+#[derive(Debug)]
+struct Session {
+    nexus: NexusId,
+    port: PortId,
+    /// The iSCSI name of its initiator.
+    initiator: String,
 }
 
 #[derive(Debug, Default)]
@@ -89,7 +97,8 @@ impl Registry {
     pub(crate) fn wait_for_closed_sessions(&self, name: &str, nexus: NexusId, limit: Duration) {
         let is_ending = |entry: &Entry| {
             let session = entry.session.as_ref();
-            session.is_some_and(|it| it.0 != nexus && it.2 == name) && is_closed(&entry.stream)
+            session.is_some_and(|it| it.nexus != nexus && it.initiator == name)
+                && is_closed(&entry.stream)
         };
         let any_ending = |table: &mut Table| table.entries.values().any(is_ending);
         self.removed
@@ -100,9 +109,13 @@ impl Registry {
     pub(crate) fn logged_in(&self, id: ConnectionId, nexus: NexusId, port: PortId, name: &str) {
         let mut table = self.table.lock();
         for (other, entry) in &mut table.entries {
-            let same = entry.session.as_ref().is_some_and(|it| it.0 == nexus);
+            let same = entry.session.as_ref().is_some_and(|it| it.nexus == nexus);
             if *other == id {
-                entry.session = Some((nexus, port, name.to_owned()));
+                entry.session = Some(Session {
+                    nexus,
+                    port,
+                    initiator: name.to_owned(),
+                });
             } else if same {
                 shut(&entry.stream);
             }
@@ -115,7 +128,7 @@ impl Registry {
             if entry
                 .session
                 .as_ref()
-                .is_some_and(|(_, port, name)| which(*port, name))
+                .is_some_and(|it| which(it.port, &it.initiator))
             {
                 shut(&entry.stream);
             }

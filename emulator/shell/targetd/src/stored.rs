@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::{fs, io};
 
 use durable::claim;
-use durable::seal::{self, Flaw, Seal, Sum};
+use durable::seal::{self, Checksum, Flaw, Seal};
 
 use crate::identity;
 use crate::options::{Options, UnitOptions};
@@ -133,7 +133,7 @@ pub(crate) fn seal(options: &Options) -> io::Result<()> {
         .filter(|it| it.file.is_some() && !it.null);
     served::add(&options.state, with_image.map(|it| Served::Image(it.lun.0)))?;
     let identity = options.state.join(identity::FILE);
-    Seal::Whole(Sum::of(&fs::read(&identity)?)).set(&identity)?;
+    Seal::Whole(Checksum::of(&fs::read(&identity)?)).set(&identity)?;
     for unit in &options.units {
         FileVault::new(&options.state).seal(unit.lun)?;
         if let Some(disk) = own_disk(options, unit) {

@@ -65,7 +65,11 @@ fn machines(world: &dyn Backend) -> Vec<MachineStatus> {
             _ if world.networks.has(Rule::Paused(Station::at(station))) => MachineState::Frozen,
             _ => MachineState::Running,
         },
-        addresses: machine.adapters.iter().map(|it| it.1.to_string()).collect(),
+        addresses: machine
+            .adapters
+            .iter()
+            .map(|(_, address)| address.to_string())
+            .collect(),
         health: None,
     };
     world.plan.machines().enumerate().map(status).collect()

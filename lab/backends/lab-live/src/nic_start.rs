@@ -102,8 +102,11 @@ fn storage_subnet(plan: &Plan) -> Ipv4Addr {
 }
 
 /// Returns whether two subnets, each with its prefix length, have an address in common.
-pub(crate) fn overlap(one: (Ipv4Addr, u8), other: (Ipv4Addr, u8)) -> bool {
-    (one.0.to_bits() ^ other.0.to_bits()).leading_zeros() >= one.1.min(other.1).into()
+pub(crate) fn overlap(
+    (one, prefix): (Ipv4Addr, u8),
+    (other, other_prefix): (Ipv4Addr, u8),
+) -> bool {
+    (one.to_bits() ^ other.to_bits()).leading_zeros() >= prefix.min(other_prefix).into()
 }
 
 /// Returns all subnets of a lab, each after the name of its network.
@@ -149,7 +152,10 @@ impl NicStart {
             addresses: self.addresses,
             probe_every: self.probe_every,
             egress: self.egress.map(|name_servers| Egress {
-                subnets: subnets(plan).into_iter().map(|it| it.1).collect(),
+                subnets: subnets(plan)
+                    .into_iter()
+                    .map(|(_, subnet)| subnet)
+                    .collect(),
                 name_servers,
             }),
         })

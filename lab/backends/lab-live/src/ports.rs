@@ -106,7 +106,15 @@ struct Route {
     destination: Option<Destination>,
     connections: Vec<Weak<[TcpStream; 2]>>,
     /// For each UDP client, its socket on the machine and the server's address.
-    udp_clients: BTreeMap<SocketAddr, (Arc<UdpSocket>, SocketAddr)>,
+    udp_clients: BTreeMap<SocketAddr, UdpRelay>,
+}
+
+/// The way of one UDP client to its server.
+#[derive(Clone, Debug)]
+struct UdpRelay {
+    /// The client's own socket in the server's network.
+    far: Arc<UdpSocket>,
+    server: SocketAddr,
 }
 
 /// A published port: this computer listens at it until this value is dropped.
@@ -166,7 +174,7 @@ impl Published {
                 .iter()
                 .filter_map(Weak::upgrade)
                 .for_each(|both| both.iter().for_each(close));
-            old.udp_clients.values().for_each(|it| close(&it.0));
+            old.udp_clients.values().for_each(|it| close(&it.far));
         }
     }
 
@@ -241,7 +249,8 @@ fn relay_udp(near: &Arc<UdpSocket>, port: Port, route: &Weak<Mutex<Route>>) {
             continue;
         };
         let known = shared.lock().udp_clients.get(&client).cloned();
-        let Some((far, server)) = known.or_else(|| add_udp_client(near, client, port, &shared))
+        let Some(UdpRelay { far, server }) =
+            known.or_else(|| add_udp_client(near, client, port, &shared))
         else {
             continue;
         };
@@ -256,7 +265,7 @@ fn add_udp_client(
     client: SocketAddr,
     port: Port,
     shared: &Arc<Mutex<Route>>,
-) -> Option<(Arc<UdpSocket>, SocketAddr)> {
+) -> Option<UdpRelay> {
     let destination = shared.lock().destination.clone()?;
     let (far, server) = destination.sockets(port).next()?;
     far.set_read_timeout(Some(UDP_IDLE)).ok()?;
@@ -266,7 +275,8 @@ fn add_udp_client(
         .as_ref()
         .filter(|it| **it == destination)?;
     if route.udp_clients.len() >= UDP_CLIENTS_MAX {
-        close(&route.udp_clients.pop_first()?.1.0);
+        let (_, dropped) = route.udp_clients.pop_first()?;
+        close(&dropped.far);
     }
     let (near, own, shared) = (Arc::clone(near), Arc::clone(&far), Arc::downgrade(shared));
     let reply = move || {
@@ -278,10 +288,11 @@ fn add_udp_client(
             route
                 .lock()
                 .udp_clients
-                .retain(|_, it| !Arc::ptr_eq(&it.0, &own));
+                .retain(|_, it| !Arc::ptr_eq(&it.far, &own));
         }
     };
     thread::Builder::new().spawn(reply).ok()?;
-    route.udp_clients.insert(client, (Arc::clone(&far), server));
-    Some((far, server))
+    let relay = UdpRelay { far, server };
+    route.udp_clients.insert(client, relay.clone());
+    Some(relay)
 }

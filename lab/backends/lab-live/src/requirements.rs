@@ -36,7 +36,7 @@ pub fn missing(plan: &Plan, backend: Backend, ours: &Path, folder: &Path) -> Vec
         plan.programs
             .role_ports
             .iter()
-            .filter_map(|it| ports::listen(it.1).err()),
+            .filter_map(|(_, port)| ports::listen(*port).err()),
     );
     let has_binds = every_machine(plan).any(|it| !it.software.binds.is_empty());
     if has_binds && backend == Backend::Local {
@@ -208,7 +208,11 @@ fn of_clients(plan: &Plan, machine: &Machine, backend: Backend) -> impl Iterator
         && software.boot.exec.is_empty()
         && software.environment_files.is_empty()
         && !software.environment.contains_key("PATH");
-    let clients = plan.programs.clients.iter().filter(move |it| it.0 == *name);
+    let clients = plan
+        .programs
+        .clients
+        .iter()
+        .filter(move |(machine, _)| machine == name);
     clients.filter_map(move |(_, program)| {
         if is_relative_path(program) {
             let path = plan.programs.file_directory.as_ref()?.join(program);

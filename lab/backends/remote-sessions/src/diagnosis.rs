@@ -23,7 +23,7 @@ pub(crate) const NO_REPLY: &str = "the agent runs, but has not answered";
 
 /// A requirement for testing a cluster, and whether it is met.
 #[derive(Debug, Clone)]
-pub struct Finding {
+pub struct Requirement {
     /// The requirement.
     pub needs: String,
     /// The reason why it is not met, if it is not.
@@ -32,7 +32,7 @@ pub struct Finding {
     pub remedy: &'static str,
 }
 
-impl Finding {
+impl Requirement {
     /// Returns a requirement, which is met unless `missing` gives a cause.
     pub fn new(needs: impl Into<String>, missing: Option<String>, remedy: &'static str) -> Self {
         Self {
@@ -229,6 +229,6 @@ pub fn advice(kind: ClusterKind, transport: Transport, why: &str) -> &'static st
         ClusterKind::Windows => usual,
         ClusterKind::Pacemaker => pacemaker.unwrap_or(usual),
     });
-    let advice = remoting.map(|it| it.1).or(common);
+    let advice = remoting.map(|(_, advice)| *advice).or(common);
     advice.unwrap_or("correct that, or report it with the zip of `doctor --report DIR`")
 }

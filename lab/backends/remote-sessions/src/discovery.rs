@@ -7,7 +7,7 @@ use lab_file::{ClusterKind, RealCluster, Transport};
 use serde::Deserialize;
 
 use crate::agent::Agent;
-use crate::diagnosis::{Finding, advice, connect_timeout};
+use crate::diagnosis::{Requirement, advice, connect_timeout};
 use crate::link::Link;
 use crate::powershell::remoting;
 use crate::secrets::Secrets;
@@ -30,14 +30,14 @@ struct Found {
 ///
 /// # Errors
 /// The cluster has not answered within 25 seconds; the finding has the cause and the remedy.
-pub fn discover(name: &str) -> Result<RealCluster, Finding> {
+pub fn discover(name: &str) -> Result<RealCluster, Requirement> {
     ask("Find-Cluster", name).map_err(|why| {
         let needs = match name {
             THIS_NODE => "a cluster on this machine".to_owned(),
             name => format!("an answer from {name}"),
         };
         let remedy = advice(ClusterKind::Windows, Transport::Remoting, &why);
-        Finding::new(needs, Some(why), remedy)
+        Requirement::new(needs, Some(why), remedy)
     })
 }
 

@@ -19,7 +19,7 @@ mod transport;
 mod tests;
 
 pub use agent::Agent;
-pub use diagnosis::{Finding, advice, connect_timeout};
+pub use diagnosis::{Requirement, advice, connect_timeout};
 pub use discovery::{THIS_NODE, discover, discover_stopped};
 pub use link::{Answer, Link};
 pub use pool::{Session, Sessions};

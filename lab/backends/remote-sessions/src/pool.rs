@@ -78,7 +78,7 @@ impl Sessions {
     /// Closes a session if the script on its node has left a request unanswered for longer than
     /// `time`.
     pub fn close_if_silent(&mut self, node: &str, session: Session, time: Duration) {
-        let is_named = |key: &(String, Session)| key.0 == node && key.1 == session;
+        let is_named = |(on, kind): &(String, Session)| on == node && *kind == session;
         self.links
             .retain(|key, link| !(is_named(key) && link.is_silent_for(time)));
     }

@@ -36,7 +36,7 @@ pub fn start(file: File, filter: Filter) {
 
 /// Ends the transcript, and returns its file.
 pub fn finish() -> Option<File> {
-    TRANSCRIPT.lock().take().map(|it| it.0)
+    TRANSCRIPT.lock().take().map(|(file, _)| file)
 }
 
 /// Appends a line about a node to the transcript. With an empty `node`, the line is about the run.

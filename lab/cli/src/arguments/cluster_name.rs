@@ -9,7 +9,7 @@ use clap::Args;
 #[cfg(feature = "suite")]
 use lab_file::{May, RealCluster};
 #[cfg(feature = "suite")]
-use remote_sessions::Finding;
+use remote_sessions::Requirement;
 
 #[cfg(feature = "suite")]
 use crate::terminal::output;
@@ -58,8 +58,8 @@ impl ClusterName {
     }
 
     /// Finds the cluster like [`Self::find`], but returns a failure to discover its nodes as a
-    /// [`Finding`] instead of an error.
-    pub(crate) fn locate(&self) -> anyhow::Result<Result<Option<RealCluster>, Finding>> {
+    /// [`Requirement`] instead of an error.
+    pub(crate) fn locate(&self) -> anyhow::Result<Result<Option<RealCluster>, Requirement>> {
         let computer = match self {
             Self::ThisNode => remote_sessions::THIS_NODE,
             Self::Computer(name) => name,

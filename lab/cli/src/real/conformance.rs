@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use anyhow::Context;
 use clap::Args;
-use conformance::{Factory, Listed};
+use conformance::{Factory, ListedCase};
 
 use super::local::Subjects;
 use crate::arguments::backend::Backend;
@@ -44,7 +44,7 @@ pub(crate) fn run(run: &Run) -> anyhow::Result<Exit> {
 }
 
 /// Returns the cases for disk arrays and resource DLLs.
-pub(crate) fn list(filter: Option<&str>) -> Vec<Listed> {
+pub(crate) fn list(filter: Option<&str>) -> Vec<ListedCase> {
     let arrays = array_suite::list(filter).into_iter();
     arrays.chain(dll_suite::list(filter)).collect()
 }

@@ -11,7 +11,7 @@ use clap::{Args, Subcommand, ValueEnum};
 use lab_live::NicStart;
 use lab_plan::Plan;
 use nic::egress::EngineNetwork;
-use nic::watch::{self, Look};
+use nic::watch::{self, ProbeKind};
 use runtime::Clock;
 use serde_json::json;
 
@@ -145,8 +145,8 @@ impl Watch {
         let clock = self.epoch.map_or_else(Clock::start, Clock::since);
         let every = Duration::from_millis(self.every);
         let look = match self.by {
-            By::Ping => Look::Ping,
-            By::Connect => Look::Connect,
+            By::Ping => ProbeKind::Ping,
+            By::Connect => ProbeKind::Connect,
         };
         let (mut looks, mut answered) = (0, 0);
         let mut out = std::io::stdout();

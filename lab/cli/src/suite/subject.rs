@@ -12,7 +12,7 @@ use clap::ValueEnum;
 use conformance::{Evidence, HealthCheck, Selection};
 use lab_file::{ClusterKind, RealCluster};
 use real_cluster::{Forecast, Survey};
-use remote_sessions::{Finding, connect_timeout};
+use remote_sessions::{Requirement, connect_timeout};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -105,7 +105,7 @@ pub(super) fn confirm(
 /// Surveys the cluster, and prints and returns its missing prerequisites.
 fn examine(cluster: &RealCluster) -> (Vec<String>, Option<Survey>) {
     let (findings, survey) = real_cluster::examine(cluster);
-    let complaints: Vec<String> = findings.iter().filter_map(Finding::complaint).collect();
+    let complaints: Vec<String> = findings.iter().filter_map(Requirement::complaint).collect();
     complaints.iter().for_each(|it| output::error(it));
     (complaints, survey)
 }
@@ -185,7 +185,7 @@ pub(super) fn doctor(
             let remedy =
                 "`audit` and `import` need it; report this with the zip that is named below";
             findings.extend(is_listed.then(|| {
-                Finding::new(
+                Requirement::new(
                     "a listing by the collector",
                     health.incomplete.clone(),
                     remedy,
@@ -208,7 +208,7 @@ pub(super) fn doctor(
     let coverage = cases.as_deref().map(Coverage::of);
     findings.extend(coverage.as_ref().and_then(Coverage::finding));
     findings.extend(rights);
-    let need = |it: &Finding| {
+    let need = |it: &Requirement| {
         let remedy = it.missing.as_ref().map(|_| it.remedy);
         json!({ "needs": it.needs, "missing": it.missing, "mend": remedy })
     };
@@ -228,7 +228,7 @@ pub(super) fn doctor(
     Ok(if lacks { Exit::NotBuilt } else { Exit::Good })
 }
 
-fn finding_line(it: &Finding) -> String {
+fn finding_line(it: &Requirement) -> String {
     match &it.missing {
         None => format!("{:<36} ok\n", it.needs),
         Some(why) => format!(

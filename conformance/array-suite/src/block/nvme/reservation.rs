@@ -62,7 +62,9 @@ fn register_ignoring(controller: &mut impl Controller, out: &ReserveOut) -> Resu
 
 fn command((opcode, action): Operation, flags: u32, out: &ReserveOut) -> Command {
     let mut types = (1..).zip(SCSI_TYPES);
-    let kind = types.find(|it| it.1 == out.kind).map_or(0, |it| it.0 << 8);
+    let kind = types
+        .find(|(_, scsi)| *scsi == out.kind)
+        .map_or(0, |(nvme, _)| nvme << 8);
     let (field, keys) = match opcode {
         ACQUIRE => (kind, &[out.key, out.other][..]),
         GIVE_UP => (kind, &[out.key][..]),

@@ -9,6 +9,15 @@ use top::rcm::{EntryPoint, EntryResult};
 
 use super::{Instance, Work};
 
+/// A call that a fault holds back.
+#[derive(Debug)]
+pub(super) struct DelayedCall {
+    call: CallId,
+    entry: EntryPoint,
+    /// The earliest time at which it is carried out.
+    pub(super) due: Instant,
+}
+
 impl Instance {
     pub(super) fn call(&mut self, call: CallId, entry: EntryPoint) {
         let script = self.shared.script(self.resource, entry.name());
@@ -30,8 +39,14 @@ impl Instance {
             _ => {}
         }
         let is_last = entry == EntryPoint::Close;
-        self.held
-            .hold(entry.name(), (call, entry, Instant::now() + delay));
+        self.held.hold(
+            entry.name(),
+            DelayedCall {
+                call,
+                entry,
+                due: Instant::now() + delay,
+            },
+        );
         if is_last {
             thread::sleep(delay);
         } else if !delay.is_zero() {
@@ -89,8 +104,11 @@ impl Instance {
         self.follow_stuck_io();
         let hangs = |entry| self.hung || self.shared.script(self.resource, entry).hung;
         let now = Instant::now();
-        for held in self.held.release(|it| it.call.2 <= now && !hangs(it.entry)) {
-            let (call, entry, _) = held.call;
+        for held in self
+            .held
+            .release(|it| it.call.due <= now && !hangs(it.entry))
+        {
+            let DelayedCall { call, entry, .. } = held.call;
             if held.is_overtaken {
                 let code = code::RESOURCE_FAILED;
                 self.shared

@@ -12,7 +12,7 @@ use top::rcm::{EntryPoint, EntryResult, HostReport, VirtualServer};
 
 use super::{Instance, TIMEOUT, Work, of_check};
 use crate::outside::Failure;
-use crate::plug_in::{Heard, PlugIn};
+use crate::plug_in::{PlugIn, PlugInMessage};
 
 /// How long the processes of a DLL may take to end after its resource is offline.
 const ENDING_MAX: Duration = Duration::from_secs(1);
@@ -85,7 +85,7 @@ impl Instance {
         script.is_healthy.or(is_broken.then_some(false))
     }
 
-    pub(super) fn heard(&mut self, heard: Heard) {
+    pub(super) fn heard(&mut self, heard: PlugInMessage) {
         match heard {
             Ok(message @ FromPlugIn::Answer { call, .. }) => self.answered(call, &message),
             Ok(message @ FromPlugIn::Status { .. }) => self.status(&message),

@@ -95,7 +95,7 @@ pub(super) fn make_reachable(paths: &[PathBuf], user: &User) -> io::Result<()> {
         .iter()
         .filter_map(|it| Some((it, Source::open(it).ok()?)));
     let mut opened: Vec<_> = opened.collect();
-    opened.sort_by_key(|it| it.0);
+    opened.sort_by_key(|(path, _)| *path);
     for (path, source) in opened {
         if let Some(closed) = closed_above(path) {
             mount_tmpfs(&closed)?;
@@ -323,8 +323,8 @@ fn locked(path: &Path) -> io::Result<MountFlags> {
         (StatVfsMountFlags::NODEV, MountFlags::NODEV),
         (StatVfsMountFlags::NOEXEC, MountFlags::NOEXEC),
     ];
-    let kept = flags.into_iter().filter(|it| has.contains(it.0));
-    Ok(kept.map(|it| it.1).collect())
+    let kept = flags.into_iter().filter(|(found, _)| has.contains(*found));
+    Ok(kept.map(|(_, flag)| flag).collect())
 }
 
 /// A file or directory that can be bound even after something has covered its path.

@@ -74,7 +74,7 @@ pub(super) fn run(launch: &Launch) -> io::Result<u8> {
     };
     thread::set_name(family::SUPERVISOR)?;
     let supervisor = Supervisor {
-        running: Some((command, far)),
+        running: Some(Running { command, line: far }),
         signals,
         relays,
         stop_signal: launch.stop_signal.as_deref().and_then(signal_named),
@@ -110,9 +110,15 @@ fn proxy(supervisor: Pid, mut line: &UnixStream, signals: &SignalFd) -> io::Resu
     Ok(code)
 }
 
+/// A command that has not exited.
+struct Running {
+    command: Pid,
+    /// The socket to the proxy.
+    line: UnixStream,
+}
+
 struct Supervisor {
-    /// The command's PID and the socket to the proxy, until the command has exited.
-    running: Option<(Pid, UnixStream)>,
+    running: Option<Running>,
     signals: SignalFd,
     relays: Vec<Relay>,
     stop_signal: Option<Signal>,
@@ -129,7 +135,7 @@ impl Supervisor {
         while self.reap() {
             let mut watched = vec![self.signals.as_fd()];
             watched.extend(owner_fd.as_ref().map(AsFd::as_fd));
-            watched.extend(self.running.as_ref().map(|it| it.1.as_fd()));
+            watched.extend(self.running.as_ref().map(|it| it.line.as_fd()));
             let ends = 1..watched.len();
             watched.extend(self.relays.iter().map(AsFd::as_fd));
             let has_ended = wait_for(&watched, timeout)[ends].contains(&true);
@@ -137,7 +143,7 @@ impl Supervisor {
                 self.kill();
                 break;
             }
-            let command = self.running.as_ref().map(|it| it.0);
+            let command = self.running.as_ref().map(|it| it.command);
             pass_on(&self.signals, command, self.stop_signal);
         }
         Ok(())
@@ -148,7 +154,9 @@ impl Supervisor {
         let mut code = None;
         let any_left = loop {
             match wait(WaitOptions::NOHANG) {
-                Ok(Some((pid, status))) if self.running.as_ref().is_some_and(|it| it.0 == pid) => {
+                Ok(Some((pid, status)))
+                    if self.running.as_ref().is_some_and(|it| it.command == pid) =>
+                {
                     code = Some(exit_code(ExitStatus::from_raw(status.as_raw())));
                 }
                 Ok(Some(_)) => {}
@@ -159,7 +167,7 @@ impl Supervisor {
         // The caller reads the last output as soon as it has the exit code.
         self.relays.retain_mut(Relay::copy);
         if let Some(code) = code
-            && let Some((_, mut line)) = self.running.take()
+            && let Some(Running { mut line, .. }) = self.running.take()
         {
             if any_left && self.kills_descendants_from.is_some_and(|it| code >= it) {
                 self.kill();
@@ -170,7 +178,7 @@ impl Supervisor {
     }
 
     fn kill(&self) {
-        if let Some((command, _)) = &self.running {
+        if let Some(Running { command, .. }) = &self.running {
             let _ended = kill_process(*command, Signal::KILL);
         }
         if let Ok(mark) = std::env::var(family::PROGRAM) {

@@ -68,7 +68,7 @@ impl User {
     fn among(text: &str, users: &str, groups: &str) -> Result<Self, String> {
         let (user, group) = text
             .split_once(':')
-            .map_or((text, None), |it| (it.0, Some(it.1)));
+            .map_or((text, None), |(user, group)| (user, Some(group)));
         let (uid, entry) = look_up(users, user, "user")?;
         let name = entry.first().copied().unwrap_or(user);
         let (gid, groups) = match group {

@@ -296,7 +296,7 @@ impl Filesystem for Folder {
         reply: ReplyEmpty,
     ) {
         let (mut member, file) = (self.member.lock(), FileId(ino.0));
-        let unlocked = owner.map_or(Ok(()), |it| member.unlock(file, it.0));
+        let unlocked = owner.map_or(Ok(()), |LockOwner(owner)| member.unlock(file, owner));
         finish(reply, unlocked.and(member.close(file)));
     }
 

@@ -101,7 +101,9 @@ impl Member {
     /// Releases the locks of one owner on a file.
     pub(super) fn unlock(&mut self, file: FileId, owner: u64) -> Result<(), Errno> {
         let mut locks = self.holdings.locks.iter();
-        let Some(held) = locks.find(|it| it.file == file && it.holder.1 == owner) else {
+        let Some(held) =
+            locks.find(|it| it.file == file && matches!(it.holder, (_, of) if of == owner))
+        else {
             return Ok(());
         };
         let all = Lock {
@@ -120,7 +122,8 @@ impl Member {
         data: &[u8],
     ) -> Result<(), Errno> {
         if self.unsynced.len() >= UNSYNCED_MAX {
-            self.sync(self.unsynced[0].0)?;
+            let (oldest, _) = self.unsynced[0];
+            self.sync(oldest)?;
         }
         self.writes += 1;
         let request = Request::File(FileRequest::Write {
@@ -150,7 +153,7 @@ impl Member {
         match self.ask(&Request::File(FileRequest::Sync(file))) {
             // A file that was deleted meanwhile has nothing to lose.
             Err(errno) if errno.code() != Errno::ESTALE.code() => return Err(errno),
-            _ => self.unsynced.retain(|it| it.0 != file),
+            _ => self.unsynced.retain(|(written, _)| *written != file),
         }
         Ok(())
     }
@@ -168,7 +171,7 @@ impl Member {
             locks: self.holdings.locks.clone(),
             has_writes: !self.unsynced.is_empty(),
         };
-        let replays = self.unsynced.iter().map(|it| &it.1);
+        let replays = self.unsynced.iter().map(|(_, write)| write);
         let requests = [&resume]
             .into_iter()
             .chain(replays)
@@ -181,7 +184,8 @@ impl Member {
             Some(None) => return Err(Errno::EIO),
             Some(Some(Answer::NoSession)) => {}
             Some(Some(_)) => {
-                self.lost.extend(self.unsynced.drain(..).map(|it| it.0));
+                self.lost
+                    .extend(self.unsynced.drain(..).map(|(file, _)| file));
                 self.lost
                     .extend(self.holdings.locks.drain(..).map(|it| it.file));
             }

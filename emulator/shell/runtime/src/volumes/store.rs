@@ -389,7 +389,10 @@ fn append_offset(
             Err(Errno::NODATA) => None,
             read => Some(Codec::from_bytes(&bytes[..read?]).map_err(|_| Errno::UCLEAN)?),
         };
-    if let Some((_, offset)) = latest.filter(|it| it.0 == (run, number) && it.1 < length) {
+    if let Some((append, offset)) = latest
+        && append == (run, number)
+        && offset < length
+    {
         let mut found = vec![0; data.len()];
         let count = file.read_at(&mut found, offset)?;
         // If the data was lost, another node may have appended there since.

@@ -15,17 +15,17 @@ pub(crate) struct Asker {
 
 /// A guard that blocks other user-dependent requests until it is dropped.
 #[derive(Debug)]
-pub(crate) struct Turn {
+pub(crate) struct UserGuard {
     _guard: OwnedMutexGuard<()>,
 }
 
 impl Asker {
     /// Waits for other requests to finish, then makes `user` the current user.
-    pub(crate) async fn take_turn(&self, user: Option<&str>) -> Turn {
+    pub(crate) async fn take_turn(&self, user: Option<&str>) -> UserGuard {
         let guard = Arc::clone(&self.turn).lock_owned().await;
         let mut named = self.user.lock();
         *named = user.map(str::to_lowercase);
-        Turn { _guard: guard }
+        UserGuard { _guard: guard }
     }
 
     /// Returns the current user in lower case, or `None` for a client without an account.

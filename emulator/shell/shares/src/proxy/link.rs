@@ -13,7 +13,7 @@ use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::sync::{Notify, oneshot};
 use tokio::task::{JoinHandle, JoinSet};
 
-use super::asker::Turn;
+use super::asker::UserGuard;
 use super::client::ToClient;
 use super::crypt::Keys;
 use super::errand::{self, Cancelled, Errand};
@@ -68,7 +68,7 @@ pub(super) struct Waiting {
     /// The patch that the response needs.
     pub(super) gap: Gap,
     /// The guard that keeps this request's user current for the access checks.
-    pub(super) turn: Option<Arc<Turn>>,
+    pub(super) turn: Option<Arc<UserGuard>>,
 }
 
 /// The recipient of a response from the backend.

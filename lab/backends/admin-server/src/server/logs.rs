@@ -65,7 +65,7 @@ pub(super) fn events(
         let events = cluster_log::operational_events(&world.plan, WallTime(start), by, notice);
         let new = events
             .into_iter()
-            .filter(|it| notice.event_id() != Some(it.0));
+            .filter(|(id, _)| notice.event_id() != Some(*id));
         new.map(move |(id, text)| LoggedEvent {
             level: EventLevel::Information,
             ..of_cluster(start + at.as_millis(), names.of_node(by), id, text)

@@ -61,7 +61,7 @@ struct Probes {
     /// When the last successful run began.
     success: Option<Instant>,
     /// When the last failed run ended, and why.
-    failure: Option<(Instant, String)>,
+    failure: Option<FailedProbe>,
 }
 
 /// One boot of a machine. Once it is dropped, no more command is started.
@@ -120,13 +120,13 @@ impl Booted {
     pub(crate) fn confirm(&self, age: Duration) -> Option<String> {
         let mut probes = self.probes.lock();
         probes.is_wanted = true;
-        let failure = probes.failure.as_ref().filter(|it| it.0.elapsed() < age);
-        let age = failure.map_or(age, |it| it.0.elapsed());
+        let failure = probes.failure.as_ref().filter(|it| it.at.elapsed() < age);
+        let age = failure.map_or(age, |it| it.at.elapsed());
         let is_steady = probes
             .success
             .is_some_and(|it| it.elapsed() + STEADY <= age);
         (self.has_check && !is_steady).then(|| match failure {
-            Some((_, why)) => format!("is unhealthy: {why}"),
+            Some(FailedProbe { why, .. }) => format!("is unhealthy: {why}"),
             None => format!(
                 "has not passed its health check for {}",
                 lab_file::span_text(STEADY)
@@ -139,6 +139,12 @@ impl Drop for Booted {
     fn drop(&mut self) {
         *self.stage.lock() = Stage::Off;
     }
+}
+
+#[derive(Debug)]
+struct FailedProbe {
+    at: Instant,
+    why: String,
 }
 
 struct Run {
@@ -280,7 +286,12 @@ impl Run {
                 self.set_health_file(true);
                 self.set(Stage::Healthy);
             }
-            Err(why) => self.probes.lock().failure = Some((Instant::now(), why)),
+            Err(why) => {
+                self.probes.lock().failure = Some(FailedProbe {
+                    at: Instant::now(),
+                    why,
+                })
+            }
         }
     }
 

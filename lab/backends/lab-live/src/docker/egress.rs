@@ -60,7 +60,7 @@ impl Docker {
         ledger: &mut Ledger,
     ) -> Result<(), LabError> {
         let is_connected = |it: &&ContainerCreateBody| it.network_disabled.is_none();
-        let Some(body) = bodies.iter().map(|it| &it.1).find(is_connected) else {
+        let Some(body) = bodies.iter().map(|(_, body)| body).find(is_connected) else {
             return Ok(());
         };
         if !self.docker_options.adapters {
@@ -113,15 +113,14 @@ fn run(engine: &Engine, name: &str, body: ContainerCreateBody) -> Result<(), Lab
 
 /// Checks that the lab's networks leave the engine's subnet, name servers and host reachable.
 fn check(network: &EngineNetwork, subnets: &[(String, (Ipv4Addr, u8))]) -> Result<(), String> {
-    let engine = network.subnet.ok_or(
+    let engine @ (address, prefix) = network.subnet.ok_or(
         "the engine gives its containers no default route; turn on its default bridge network",
     )?;
     let hides = |subnet: (Ipv4Addr, u8)| {
         let is_in = |it: &Ipv4Addr| overlap(subnet, (*it, 32));
         let servers = &network.name_servers;
         let server = servers.first().filter(|_| servers.iter().all(is_in));
-        let of_subnet =
-            overlap(subnet, engine).then(|| format!("subnet {}/{}", engine.0, engine.1));
+        let of_subnet = overlap(subnet, engine).then(|| format!("subnet {address}/{prefix}"));
         of_subnet
             .or(server.map(|it| format!("name server {it}")))
             .or(network.host.filter(is_in).map(|it| format!("host {it}")))

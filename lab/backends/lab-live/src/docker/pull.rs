@@ -64,9 +64,14 @@ fn with_tag(name: &str) -> String {
     format!("{name}{tag}")
 }
 
-/// The downloaded and the total bytes of each layer whose download has begun.
+/// The bytes of each layer whose download has begun.
 #[derive(Default)]
-struct Layers(BTreeMap<String, (i64, i64)>);
+struct Layers(BTreeMap<String, Download>);
+
+struct Download {
+    done: i64,
+    all: i64,
+}
 
 impl Layers {
     /// Records a progress report; returns whether it was about the bytes of a layer.
@@ -78,16 +83,22 @@ impl Layers {
             return false;
         };
         let is_downloading = report.status.as_deref() == Some("Downloading");
-        self.0
-            .insert(layer, (if is_downloading { done } else { all }, all));
+        let done = if is_downloading { done } else { all };
+        self.0.insert(layer, Download { done, all });
         true
     }
 
     fn text(&self) -> String {
-        let add = |sum: (i64, i64), it: &(i64, i64)| {
-            (sum.0.saturating_add(it.0), sum.1.saturating_add(it.1))
-        };
-        let (done, all) = self.0.values().fold((0, 0), add);
+        let done = self
+            .0
+            .values()
+            .map(|it| it.done)
+            .fold(0, i64::saturating_add);
+        let all = self
+            .0
+            .values()
+            .map(|it| it.all)
+            .fold(0, i64::saturating_add);
         format!("{} of {} MiB", done >> 20, all >> 20)
     }
 }

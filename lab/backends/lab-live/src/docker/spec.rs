@@ -175,7 +175,7 @@ impl Spec<'_> {
     fn preloads(&self) -> impl Iterator<Item = (&str, &str)> {
         let variables = self.config.iter().flat_map(|it| it.env.iter().flatten());
         let variables = variables.filter_map(|it| it.split_once('='));
-        variables.filter(|it| PRELOADS.contains(&it.0))
+        variables.filter(|(name, _)| PRELOADS.contains(name))
     }
 
     fn environment(&self) -> Vec<String> {

@@ -31,7 +31,9 @@ impl Docker {
             return Err(LabError::NoPropagation);
         }
         sweep::remove_containers(&self.engine, lab.uid(), &[])?;
-        let configs = bodies.iter_mut().filter_map(|it| it.1.host_config.as_mut());
+        let configs = bodies
+            .iter_mut()
+            .filter_map(|(_, body)| body.host_config.as_mut());
         for mount in configs.flat_map(|it| it.mounts.iter_mut().flatten()) {
             mount.bind_options = None;
         }
@@ -47,7 +49,10 @@ impl Docker {
     ) -> Result<(), LabError> {
         let (began, count) = (Instant::now(), bodies.len());
         let (progress, name_of) = (self.docker_options.progress, container_name);
-        let names = bodies.iter().map(|it| name_of(lab.uid(), &it.0)).collect();
+        let names = bodies
+            .iter()
+            .map(|(machine, _)| name_of(lab.uid(), machine))
+            .collect();
         let existing = sweep::machines(&self.engine, lab.uid())?;
         let one = |(machine, mut body): (String, ContainerCreateBody)| {
             let name = name_of(lab.uid(), &machine);

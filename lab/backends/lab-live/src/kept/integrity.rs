@@ -6,7 +6,7 @@
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use durable::seal::{self, Damage, Flaw, Seal, Sum};
+use durable::seal::{self, Checksum, Damage, Flaw, Seal};
 use lab_file::model::Lab;
 use lab_plan::Plan;
 
@@ -97,7 +97,7 @@ pub(crate) fn seal_description(folder: &LabFolder) -> io::Result<()> {
     let is_content = |it: &PathBuf| it.is_file() && !seal::is_seal(it);
     for file in files.into_iter().filter(is_content) {
         if Seal::of(&file).map_err(io::Error::other)?.is_none() {
-            Seal::Whole(Sum::of(&fs::read(&file)?)).set(&file)?;
+            Seal::Whole(Checksum::of(&fs::read(&file)?)).set(&file)?;
         }
     }
     Ok(())

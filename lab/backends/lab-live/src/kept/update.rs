@@ -204,9 +204,9 @@ impl Description {
     /// both have stays where it is.
     pub(super) fn following(&self, present: &Self, trial: Option<UpdateStep>) -> Record {
         let taken = Vec::from_iter(ports_of(&present.plan).zip(&present.record.ports));
-        let port = |wanted: (&String, Port)| {
+        let port = |wanted @ (_, port): (&String, Port)| {
             let same = taken.iter().find(|(had, _)| *had == wanted);
-            same.map_or(wanted.1.host.port(), |(_, number)| **number)
+            same.map_or(port.host.port(), |(_, number)| **number)
         };
         let mut record = self.record.clone();
         (record.state, record.trial) = (State::Stopped, trial);

@@ -2,8 +2,8 @@
 //! observe it.
 //!
 //! [`lab_backend::machines`] and [`lab_backend::faults`] decide which commands a step results in.
-//! This file passes each command to the parts that it concerns, in the order in which a real machine
-//! would feel it.
+//! This file passes each command to the parts that it concerns, in an order that matters: a
+//! machine's processes end before its disks lose power.
 
 use std::collections::BTreeMap;
 use std::hash::Hasher;

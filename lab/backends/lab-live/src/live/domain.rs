@@ -87,7 +87,7 @@ impl Domain {
             Some(directory) => {
                 let running =
                     directory::start(plan, directory, folder, place.as_ref(), options.progress)?;
-                // Resolvers can only use port 53, so they cannot use a server whose port is shifted.
+                // Resolvers can only use port 53, so a server with a shifted port is of no use.
                 if directory.port_base.unwrap_or(0) == 0 {
                     name_server = place.as_ref().map(|it| it.address);
                 }
@@ -105,7 +105,7 @@ impl Domain {
         self.resolver.configure(plan, name_server, relayed_kdc)
     }
 
-    /// Handles the loss of a machine's network namespace, and of any sockets of the directory there.
+    /// Handles the loss of a machine's network namespace, and of the directory's sockets there.
     pub(super) fn network_lost(&mut self, station: usize) {
         self.controller
             .take_if(|it| usize::from(it.place.station.0) == station);

@@ -1,5 +1,5 @@
 //! Stops a kept lab in order, so that it loses no data: first the roles, then the cluster services,
-//! then the machines' own commands, and last their disks. The lab's event loop runs during each wait.
+//! then the machines' own commands, and last their disks. The event loop runs during each wait.
 
 use std::fs;
 use std::time::{Duration, Instant};

@@ -22,7 +22,7 @@ const SCAN_TIMEOUT: Duration = Duration::from_secs(20);
 pub(super) fn scan(root: &Path) -> BTreeSet<SystemTime> {
     leaves(root)
         .iter()
-        .filter_map(|it| change_time(&it.1))
+        .filter_map(|(_, metadata)| change_time(metadata))
         .collect()
 }
 

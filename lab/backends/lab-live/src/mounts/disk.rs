@@ -34,8 +34,8 @@ pub(super) struct Disk {
     pub(super) formatted: Formatted,
     /// The age in real time at which files are written back; never in a lab with a drill.
     pub(super) write_back: Option<Duration>,
-    /// The node that mounted the disk last, and whether that node has unsynced writes to lose.
-    pub(super) mount: Mutex<Option<(NodeId, bool)>>,
+
+    pub(super) mount: Mutex<Option<LastMount>>,
     /// For a shared volume: the nodes that have lost power since the volume's coordinator node last
     /// checked.
     pub(super) powered_off: Mutex<NodeSet>,
@@ -71,16 +71,24 @@ impl Disk {
 
     /// Records a new mount. Unsynced writes of the previous mount count as lost.
     pub(super) fn note_mount(&self, node: NodeId, has_writes: bool) {
-        let last = self.mount.lock().replace((node, has_writes));
-        let is_lost = last.is_some_and(|it| it.1);
+        let last = self.mount.lock().replace(LastMount { node, has_writes });
+        let is_lost = last.is_some_and(|it| it.has_writes);
         self.has_dropped_cache.fetch_or(is_lost, Ordering::Relaxed);
     }
 
     /// Records whether `node` has unsynced writes to lose, if it is the one that mounted the disk
     /// last.
     pub(super) fn note_writes(&self, node: NodeId, has_writes: bool) {
-        if let Some(mount) = self.mount.lock().as_mut().filter(|it| it.0 == node) {
-            mount.1 = has_writes;
+        if let Some(mount) = self.mount.lock().as_mut().filter(|it| it.node == node) {
+            mount.has_writes = has_writes;
         }
     }
+}
+
+/// The latest mount of a disk.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct LastMount {
+    pub(super) node: NodeId,
+    /// Whether the node has unsynced writes to lose.
+    has_writes: bool,
 }

@@ -30,7 +30,7 @@ impl Extents {
         image::remove(image)?;
         for (file, _) in changes::leaves(&disk.stem)
             .iter()
-            .filter(|it| it.1.is_file())
+            .filter(|(_, metadata)| metadata.is_file())
         {
             for extent in fiemap::fiemap(disk.stem.join(file))? {
                 let extent = extent?;

@@ -105,7 +105,7 @@ pub(crate) fn file_changes((source, target): &(PathBuf, PathBuf)) -> Vec<(System
         .into_iter()
         .map(|(path, it)| (target.join(path), it));
     let all = below.chain(fs::metadata(source).map(|it| (target.clone(), it)));
-    all.filter(|it| it.1.is_file())
+    all.filter(|(_, metadata)| metadata.is_file())
         .filter_map(|(path, it)| Some((changes::change_time(&it)?, path)))
         .collect()
 }
@@ -238,7 +238,7 @@ impl OwnDisk {
     pub(crate) fn last_change(&self) -> Option<SystemTime> {
         self.points
             .iter()
-            .flat_map(|it| changes::scan(&it.0.directory))
+            .flat_map(|(point, _)| changes::scan(&point.directory))
             .max()
     }
 

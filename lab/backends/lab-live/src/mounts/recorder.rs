@@ -154,7 +154,9 @@ impl Replayer {
             );
             disk.write_all_at(&new, start)?;
             let blocks = (start / block_bytes..).zip(old.chunks(size).zip(new.chunks(size)));
-            let mut changed = blocks.filter(|(_, (old, new))| old != new).map(|it| it.0);
+            let mut changed = blocks
+                .filter(|(_, (old, new))| old != new)
+                .map(|(block, _)| block);
             let first = changed.next();
             Ok(first.map_or(0..0, |it| it..changed.last().unwrap_or(it) + 1))
         };

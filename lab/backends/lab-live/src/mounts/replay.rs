@@ -71,7 +71,7 @@ impl Replay {
                 .iter()
                 .enumerate()
                 .rev()
-                .filter(|it| it.1.0 == disk)
+                .filter(|(_, (of, _))| *of == disk)
             {
                 let (at, bytes) = (replayer.entries[place].at, &replayer.entries[place].bytes);
                 // An earlier write to the same blocks may have been one of a deleted file.
@@ -148,6 +148,6 @@ impl Replay {
 fn entries_before(state: &DiskState, disk: DiskId, order: &[(DiskId, usize)]) -> usize {
     order[..state.events]
         .iter()
-        .filter(|it| it.0 == disk)
+        .filter(|(of, _)| *of == disk)
         .count()
 }

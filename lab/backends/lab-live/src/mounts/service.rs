@@ -39,7 +39,7 @@ impl Mounts {
         for (_, slot) in self.service.slots.iter().filter(|((_, of), _)| *of == disk) {
             all.extend(slot.changes.lock().iter());
             // Scan only the latest mount: a node that lost the disk may be frozen with it mounted.
-            if slot.disk.mount.lock().is_some_and(|it| it.0 == slot.id) {
+            if slot.disk.mount.lock().is_some_and(|it| it.node == slot.id) {
                 all.extend(changes::scan_in_time(slot.directory.clone()));
             }
         }

@@ -150,7 +150,7 @@ pub(crate) mod conformance {
     use std::time::Duration;
 
     use clap::Args;
-    use conformance::{Factory, Listed};
+    use conformance::{Factory, ListedCase};
 
     use super::{Backend, Exit, lacks, refuse};
     use crate::suite::conformance::Run;
@@ -170,7 +170,7 @@ pub(crate) mod conformance {
         )
     }
 
-    pub(crate) fn list(_: Option<&str>) -> Vec<Listed> {
+    pub(crate) fn list(_: Option<&str>) -> Vec<ListedCase> {
         Vec::new()
     }
 

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use base::Generation;
-use conformance::{Heard, Kept, Report, Resumed, Row, Verdict};
+use conformance::{Kept, Report, Resumed, Row, RowListener, Verdict};
 use parking_lot::Mutex;
 
 use super::{Opened, Suite};
@@ -49,7 +49,7 @@ impl KeptRuns {
     }
 
     /// Returns a callback that saves each run as it ends.
-    pub(super) fn saver(&self, subject: usize) -> Heard {
+    pub(super) fn saver(&self, subject: usize) -> RowListener {
         let kept = Arc::clone(&self.shared);
         Arc::new(move |row: &Row| {
             let mut kept = kept.lock();

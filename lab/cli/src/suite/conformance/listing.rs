@@ -41,7 +41,7 @@ pub(super) fn cases(choice: &Choice, format: Format) -> anyhow::Result<Exit> {
             output::print(&format!("{document:#}\n"))?;
         }
         Format::Text => {
-            let line = |case: &conformance::Listed| {
+            let line = |case: &conformance::ListedCase| {
                 let (clauses, releases) = (case.clauses.join(" "), case.generations.join(" "));
                 let about = match case.generations.is_empty() {
                     true if case.id.starts_with("dll/") => "for resource DLLs".to_owned(),

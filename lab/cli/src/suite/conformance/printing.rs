@@ -5,7 +5,7 @@ use std::io::{IsTerminal, stdout};
 use std::sync::Arc;
 
 use clap::ValueEnum;
-use conformance::{Heard, Report, Row, Summary, Table, Verdict};
+use conformance::{Report, Row, RowListener, Summary, Table, Verdict};
 use libtest_mimic::{Arguments, ColorSetting};
 use serde::Serialize;
 
@@ -52,7 +52,7 @@ impl Style {
 }
 
 /// Wraps a callback so that it also shows the count of finished runs on a terminal.
-pub(super) fn counting(heard: &Heard, runs: usize) -> Heard {
+pub(super) fn counting(heard: &RowListener, runs: usize) -> RowListener {
     let (heard, line) = (Arc::clone(heard), status_line());
     Arc::new(move |row| {
         heard(row);

@@ -5,7 +5,8 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use conformance::{
-    Circumstances, Heard, Kept, Report, Selection, all_cases, list, run_silently, run_with_progress,
+    Circumstances, Kept, Report, RowListener, Selection, all_cases, list, run_silently,
+    run_with_progress,
 };
 use libtest_mimic::Arguments;
 
@@ -88,7 +89,7 @@ impl Run {
     ) -> anyhow::Result<Vec<Report>> {
         let all = clusters.iter().zip(selections);
         let Some(folder) = &self.report else {
-            let nobody: Heard = Arc::new(|_| {});
+            let nobody: RowListener = Arc::new(|_| {});
             return Ok(all.map(|(on, it)| self.play(&it, on, &nobody)).collect());
         };
         self.folder_of_page(shard).map_or(Ok(()), folder::check)?;
@@ -105,7 +106,7 @@ impl Run {
         kept.end(&Vec::from_iter(clusters.iter().map(|it| it.factory.name())))
     }
 
-    fn play(&self, selection: &Selection, opened: &Opened, heard: &Heard) -> Report {
+    fn play(&self, selection: &Selection, opened: &Opened, heard: &RowListener) -> Report {
         let factory = &opened.factory;
         let jobs = factory.shared().map(|_| 1).or(self.suite.jobs);
         let jobs = jobs.map_or_else(|| factory.jobs(), usize::from);

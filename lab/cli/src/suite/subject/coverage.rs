@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use remote_sessions::Finding;
+use remote_sessions::Requirement;
 use serde::Serialize;
 
 use super::Planned;
@@ -40,8 +40,8 @@ impl Coverage {
     }
 
     /// Returns a finding if no case applies to the cluster.
-    pub(super) fn finding(&self) -> Option<Finding> {
-        (self.applicable == 0).then(|| Finding {
+    pub(super) fn finding(&self) -> Option<Requirement> {
+        (self.applicable == 0).then(|| Requirement {
             needs: "a case that applies".to_owned(),
             missing: Some(format!("none of {} does", self.total)),
             remedy: "`looksalive inspect --subject FILE` says why; most cases need more in `may`",

@@ -10,7 +10,7 @@ use lab_player::play_in;
 use lab_report::report::RunReport;
 use lab_session::Session;
 use node::{Effect, Event, Node, NodeConfig, NodeSnapshot};
-use runtime::Between;
+use runtime::Interceptor;
 use sim::{Options, Service, World};
 
 use crate::sabotaged::{Nodes, meddle, options};
@@ -80,7 +80,7 @@ thread_local! {
 
 /// A simulated node whose effects go through a planted fault.
 #[derive(Clone)]
-struct Meddled(Node, Arc<Mutex<Box<dyn Between>>>);
+struct Meddled(Node, Arc<Mutex<Box<dyn Interceptor>>>);
 
 impl Service for Meddled {
     fn boot(config: NodeConfig, incarnation: Incarnation, entropy: [u8; 32], now: Now) -> Self {

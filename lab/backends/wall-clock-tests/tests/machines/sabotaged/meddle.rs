@@ -5,12 +5,12 @@ use std::sync::Arc;
 use base::{NodeId, Notice, ResourceState, StateChangeCause};
 use middle::database::{Hive, Value};
 use node::{Effect, NodeSnapshot};
-use runtime::Between;
+use runtime::Interceptor;
 use top::api::AdminReply;
 use top::rcm::{EntryPoint, HostCommand};
 
 /// The fault of this name; nothing for `honest`.
-pub(crate) fn with(name: &str) -> Box<dyn Between> {
+pub(crate) fn with(name: &str) -> Box<dyn Interceptor> {
     match name {
         "says-yes" => Box::new(SaysYes),
         "other-database" => Box::new(OtherDatabase),
@@ -30,13 +30,13 @@ pub(crate) fn with(name: &str) -> Box<dyn Between> {
 #[derive(Debug)]
 struct Honest;
 
-impl Between for Honest {}
+impl Interceptor for Honest {}
 
 /// Whatever is refused is said to be done.
 #[derive(Debug)]
 struct SaysYes;
 
-impl Between for SaysYes {
+impl Interceptor for SaysYes {
     fn effect(&mut self, effect: Effect) -> Option<Effect> {
         Some(match effect {
             Effect::Reply { request, .. } => Effect::Reply {
@@ -52,7 +52,7 @@ impl Between for SaysYes {
 #[derive(Debug)]
 struct OtherDatabase;
 
-impl Between for OtherDatabase {
+impl Interceptor for OtherDatabase {
     fn snapshot(&mut self, mut snapshot: NodeSnapshot) -> NodeSnapshot {
         if Some(snapshot.node) == NodeId::new(2) {
             let mut hive = Hive::default();
@@ -67,7 +67,7 @@ impl Between for OtherDatabase {
 #[derive(Debug)]
 struct NeverHalts;
 
-impl Between for NeverHalts {
+impl Interceptor for NeverHalts {
     fn effect(&mut self, effect: Effect) -> Option<Effect> {
         let ends = match &effect {
             Effect::Halt(_) => true,
@@ -91,7 +91,7 @@ struct ClaimsQuorum {
     is_alone: bool,
 }
 
-impl Between for ClaimsQuorum {
+impl Interceptor for ClaimsQuorum {
     fn effect(&mut self, effect: Effect) -> Option<Effect> {
         let ends = matches!(
             effect,
@@ -114,7 +114,7 @@ impl Between for ClaimsQuorum {
 #[derive(Debug, Default)]
 struct KeepsDisks(std::collections::BTreeSet<base::DiskId>);
 
-impl Between for KeepsDisks {
+impl Interceptor for KeepsDisks {
     fn snapshot(&mut self, mut snapshot: NodeSnapshot) -> NodeSnapshot {
         self.0.extend(snapshot.disks.keys());
         snapshot.disks = self.0.iter().map(|disk| (*disk, ())).collect();
@@ -126,7 +126,7 @@ impl Between for KeepsDisks {
 #[derive(Debug, Default)]
 struct ReadsOldValues(Option<Value>);
 
-impl Between for ReadsOldValues {
+impl Interceptor for ReadsOldValues {
     fn effect(&mut self, mut effect: Effect) -> Option<Effect> {
         if let Effect::Reply {
             reply: AdminReply::Value { value },
@@ -145,7 +145,7 @@ struct AsksHalfAsOften {
     asked: u32,
 }
 
-impl Between for AsksHalfAsOften {
+impl Interceptor for AsksHalfAsOften {
     fn effect(&mut self, effect: Effect) -> Option<Effect> {
         if let Effect::Notice(Notice::LooksAliveAsked { .. }) = effect {
             self.asked += 1;
@@ -159,7 +159,7 @@ impl Between for AsksHalfAsOften {
 #[derive(Debug)]
 struct ForgetsCauses;
 
-impl Between for ForgetsCauses {
+impl Interceptor for ForgetsCauses {
     fn effect(&mut self, effect: Effect) -> Option<Effect> {
         Some(match effect {
             Effect::Notice(Notice::GroupMoved {
@@ -179,7 +179,7 @@ impl Between for ForgetsCauses {
 #[derive(Debug)]
 struct SkipsOfflinePending;
 
-impl Between for SkipsOfflinePending {
+impl Interceptor for SkipsOfflinePending {
     fn effect(&mut self, effect: Effect) -> Option<Effect> {
         match effect {
             Effect::Notice(Notice::ResourceState {
