@@ -52,13 +52,13 @@ pub(super) fn cases() -> Vec<Case> {
 }
 
 fn identity(bench: &mut Bench<'_>) -> Result<(), Stop> {
-    let mut all = Vec::new();
-    let mut names = bench.observer().identification()?;
-    names.retain(|one| one.association == 0 && matches!(one.kind, 2 | 3 | 8));
-    all.push(names);
-    let mut names = bench.actor(Role::Outsider).identification()?;
-    names.retain(|one| one.association == 0 && matches!(one.kind, 2 | 3 | 8));
-    all.push(names);
+    let mut all = [
+        bench.observer().identification()?,
+        bench.actor(Role::Outsider).identification()?,
+    ];
+    for names in &mut all {
+        names.retain(|one| one.association == 0 && matches!(one.kind, 2 | 3 | 8));
+    }
     let named = all.iter().all(|names| !names.is_empty());
     bench.check(
         "the unit has no designator of type NAA, EUI-64 or SCSI name",

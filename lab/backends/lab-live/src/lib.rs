@@ -56,7 +56,7 @@ pub use error::LabError;
 pub use folder::LabFolder;
 pub use gate::take_all_down;
 pub use live::{Backend, Live, LiveOptions, ask_to_stop};
-pub use nic_start::{NicStart, UnknownMachine, every_machine};
+pub use nic_start::{NicStart, UnknownMachine};
 pub use part_logs::{copy_log, follow_log};
 pub use remove::{Collected, Removed, collect, remove};
 pub use start::{NodeStart, UnknownNode};

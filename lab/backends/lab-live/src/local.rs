@@ -3,7 +3,7 @@
 //! A process of a lab is killed when the thread that runs the lab ends, so no lab outlives its
 //! daemon, not even a frozen one.
 
-use std::fs::{self, File};
+use std::fs;
 use std::io::Read;
 use std::net::SocketAddr;
 use std::os::unix::process::CommandExt;
@@ -217,8 +217,7 @@ pub(crate) fn bound_to_this(program: &Path) -> Command {
 /// Returns the command that runs a node or an iSCSI target, and is killed when the calling thread
 /// ends.
 pub(crate) fn command(program: &Path, part: &Part) -> Result<Command, LabError> {
-    let errors = File::options().create(true).append(true).open(&part.log);
-    let errors = errors.map_err(LabError::path("write to", &part.log))?;
+    let errors = crate::part_logs::open(&part.log)?;
     let mut command = bound_to_this(program);
     command
         .args(&part.arguments)

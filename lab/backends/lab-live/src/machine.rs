@@ -11,7 +11,6 @@ use std::fmt::Debug;
 use std::io::Read;
 use std::net::SocketAddr;
 use std::path::PathBuf;
-use std::sync::Arc;
 
 use base::NodeId;
 
@@ -33,35 +32,6 @@ pub(crate) enum MachineId {
 /// Returns the name of an array's machine, which is also that of its log.
 pub(crate) fn array_machine(array: impl std::fmt::Display) -> String {
     format!("array-{array}")
-}
-
-/// What happens to a machine without the lab causing it.
-#[derive(Debug)]
-pub(crate) enum MachineEvent {
-    /// The machine has regained (`true`) or lost its power.
-    Power(MachineId, bool),
-    /// The engine could not start or kill the named machine's container, for the given reason.
-    EngineError(String, String),
-}
-
-/// The callback that receives each [`MachineEvent`].
-#[derive(Clone)]
-pub(crate) struct MachineEvents(Arc<dyn Fn(MachineEvent) + Send + Sync>);
-
-impl MachineEvents {
-    pub(crate) fn new(receive: impl Fn(MachineEvent) + Send + Sync + 'static) -> Self {
-        Self(Arc::new(receive))
-    }
-
-    pub(crate) fn send(&self, event: MachineEvent) {
-        (self.0)(event);
-    }
-}
-
-impl Debug for MachineEvents {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("MachineEvents")
-    }
 }
 
 /// The process that a machine runs: a cluster service or a target.

@@ -47,12 +47,6 @@ pub struct UnknownMachine {
     pub machines: String,
 }
 
-/// Iterates over the machines of a lab in the order of their numbers on the switch: members of the
-/// cluster, then all others.
-pub fn every_machine(plan: &Plan) -> impl Iterator<Item = &Machine> {
-    plan.machines()
-}
-
 /// Returns everything that has adapters, in the order of their numbers on the switch: machines,
 /// then storage arrays. An array for which the lab file gives no `portals` gets an adapter on an
 /// extra storage network, and then so does every cluster member.
@@ -63,7 +57,7 @@ pub(crate) fn stations(plan: &Plan) -> Vec<Machine> {
         ..Machine::default()
     };
     let arrays = plan.arrays.iter().map(array);
-    let mut stations: Vec<Machine> = every_machine(plan).cloned().chain(arrays).collect();
+    let mut stations: Vec<Machine> = plan.machines().cloned().chain(arrays).collect();
     let is_needed = plan.arrays.iter().any(|it| it.portals.is_empty());
     let first = storage_subnet(plan).to_bits() + 1;
     for ((station, machine), address) in stations.iter_mut().enumerate().zip(first..) {
@@ -131,7 +125,7 @@ impl NicStart {
             machine.name == self.machine && is_array == self.target.is_some()
         };
         let Some((station, machine)) = (0..=u8::MAX).zip(&stations).find(named) else {
-            let names: Vec<&str> = every_machine(plan).map(|it| it.name.as_str()).collect();
+            let names: Vec<&str> = plan.machines().map(|it| it.name.as_str()).collect();
             return Err(UnknownMachine {
                 name: self.machine,
                 machines: names.join(", "),

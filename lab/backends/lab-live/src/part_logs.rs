@@ -15,6 +15,8 @@ use std::time::Duration;
 use lab_backend::ProgramFailure;
 use lab_backend::millis::Millis;
 
+use crate::LabError;
+
 /// The size above which a log is rotated.
 const LOG_BYTES_MAX: u64 = 16 * 1024 * 1024;
 /// The interval at which the sizes of logs are checked.
@@ -82,8 +84,15 @@ pub(crate) fn append_at(log: &Path, at: Millis, text: &str) {
 
 /// Appends a line to a log. Errors are ignored, because they must not stop the lab.
 pub(crate) fn append(log: &Path, line: &str) {
+    if let Ok(mut file) = open(log) {
+        let _unwritten = file.write_all(format!("{line}\n").as_bytes());
+    }
+}
+
+/// Opens a log for appending, and creates it if necessary.
+pub(crate) fn open(log: &Path) -> Result<File, LabError> {
     let file = File::options().append(true).create(true).open(log);
-    let _unwritten = file.and_then(|mut it| it.write_all(format!("{line}\n").as_bytes()));
+    file.map_err(LabError::path("write to", log))
 }
 
 /// Streams a log to `to`, its rotated part first.

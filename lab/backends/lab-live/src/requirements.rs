@@ -11,7 +11,7 @@ use rhs::launch::mounts::View;
 use rustix::fs::{Access, access};
 
 use crate::holder::Holder;
-use crate::{Backend, binds, cgroup, docker, every_machine, external, mounts, ports};
+use crate::{Backend, binds, cgroup, docker, external, mounts, ports};
 
 /// The number of LUNs that one emulated iSCSI target has room for. It repeats
 /// `scsi_target::UNITS_MAX`, because this crate may not import the target.
@@ -22,7 +22,7 @@ const LUNS_MAX: u16 = 256;
 #[must_use]
 pub fn missing(plan: &Plan, backend: Backend, ours: &Path, folder: &Path) -> Vec<String> {
     let mut missing = BTreeSet::new();
-    for machine in every_machine(plan) {
+    for machine in plan.machines() {
         missing.extend(of_binds(plan, machine, backend));
         missing.extend(
             users(plan, machine).filter_map(|it| of_user(it, plan, machine, backend).err()),
@@ -38,7 +38,7 @@ pub fn missing(plan: &Plan, backend: Backend, ours: &Path, folder: &Path) -> Vec
             .iter()
             .filter_map(|(_, port)| ports::listen(*port).err()),
     );
-    let has_binds = every_machine(plan).any(|it| !it.software.binds.is_empty());
+    let has_binds = plan.machines().any(|it| !it.software.binds.is_empty());
     if has_binds && backend == Backend::Local {
         let fix = "run the lab as root or on backend `docker`";
         missing.extend(

@@ -7,13 +7,15 @@ use std::io::{self, BufRead, BufReader};
 use std::os::unix::net::{UnixListener, UnixStream};
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::mpsc::Sender;
 use std::thread;
 use std::time::{Duration, Instant};
 
 use parking_lot::{Condvar, Mutex, MutexGuard};
 
 use super::protocol::{self, AgentCommand};
-use crate::machine::{MachineEvent, MachineEvents, MachineId};
+use crate::live::Input;
+use crate::machine::MachineId;
 
 /// The lab's connections to one machine.
 #[derive(Debug, Default)]
@@ -161,24 +163,25 @@ impl State {
 pub(crate) type Lines = BTreeMap<String, (MachineId, Arc<Line>)>;
 
 /// Listens for the connections of machines.
-pub(crate) fn listen(path: &Path, lines: Lines, events: MachineEvents) -> io::Result<()> {
+pub(crate) fn listen(path: &Path, lines: Lines, inbox: Sender<Input>) -> io::Result<()> {
     let listener = UnixListener::bind(path)?;
     let lines = Arc::new(lines);
     thread::Builder::new()
         .name("machines".to_owned())
         .spawn(move || {
             for stream in listener.incoming().filter_map(control::accepted) {
-                let (lines, events) = (Arc::clone(&lines), events.clone());
+                let lines = Arc::clone(&lines);
+                let inbox = inbox.clone();
                 thread::spawn(move || {
                     // A connection with an invalid first line is dropped.
-                    let _nonsense = serve(stream, &lines, &events);
+                    let _nonsense = serve(stream, &lines, &inbox);
                 });
             }
         })?;
     Ok(())
 }
 
-fn serve(mut stream: UnixStream, lines: &Lines, events: &MachineEvents) -> io::Result<()> {
+fn serve(mut stream: UnixStream, lines: &Lines, inbox: &Sender<Input>) -> io::Result<()> {
     let hello = protocol::hello(&mut stream)?;
     let Some((id, line)) = lines.get(&hello.machine) else {
         return Ok(());
@@ -189,7 +192,7 @@ fn serve(mut stream: UnixStream, lines: &Lines, events: &MachineEvents) -> io::R
                 state.voices.insert(incarnation, stream);
             }
         }),
-        None => line.serve(stream, |on| events.send(MachineEvent::Power(*id, on)))?,
+        None => line.serve(stream, |on| drop(inbox.send(Input::Power(*id, on))))?,
     }
     Ok(())
 }
@@ -216,7 +219,7 @@ mod tests {
     struct Bench {
         folder: tempfile::TempDir,
         line: Arc<Line>,
-        heard: mpsc::Receiver<(MachineId, bool)>,
+        heard: mpsc::Receiver<Input>,
     }
 
     impl Bench {
@@ -226,16 +229,20 @@ mod tests {
             let id = MachineId::Array(0);
             let lines = Lines::from([("san".to_owned(), (id, Arc::clone(&line)))]);
             let (told, heard) = mpsc::channel();
-            let events = MachineEvents::new(move |event| {
-                if let MachineEvent::Power(id, on) = event {
-                    let _closing = told.send((id, on));
-                }
-            });
-            listen(&folder.path().join("machines"), lines, events).unwrap();
+
+            listen(&folder.path().join("machines"), lines, told).unwrap();
             Self {
                 folder,
                 line,
                 heard,
+            }
+        }
+
+        /// Waits for the next report of the machine's power.
+        fn has_power(&self) -> bool {
+            match self.heard.recv().unwrap() {
+                Input::Power(MachineId::Array(0), on) => on,
+                other => panic!("{other:?}"),
             }
         }
 
@@ -271,7 +278,7 @@ mod tests {
         let mut output = begun.join().unwrap().unwrap();
         output.read_to_string(&mut part_output).unwrap();
         assert_eq!(part_output, "hello");
-        assert_eq!(bench.heard.recv().unwrap(), (MachineId::Array(0), true));
+        assert!(bench.has_power());
     }
 
     #[test]
@@ -292,10 +299,10 @@ mod tests {
     fn an_end_that_nobody_ordered_is_told_and_an_expected_one_is_not() {
         let bench = Bench::new();
         drop(bench.connect(None));
-        assert!(bench.heard.recv().unwrap().1);
-        assert!(!bench.heard.recv().unwrap().1);
+        assert!(bench.has_power());
+        assert!(!bench.has_power());
         let commands = bench.connect(None);
-        assert!(bench.heard.recv().unwrap().1);
+        assert!(bench.has_power());
         bench.line.expect_end();
         drop(commands);
         assert!(bench.line.ended(TIMEOUT));

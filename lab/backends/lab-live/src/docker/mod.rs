@@ -38,19 +38,20 @@ mod users;
 mod volumes;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::File;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::mpsc::Sender;
 use std::thread;
 
 use lab_plan::Plan;
 
 use crate::ledger::Ledger;
-use crate::machine::{Machine, MachineEvent, MachineEvents, MachineFactory, MachineId, Reach};
+use crate::live::Input;
+use crate::machine::{Machine, MachineFactory, MachineId, Reach};
 
 use crate::wanted::Wanted;
-use crate::{LabError, LabFolder, Uid, every_machine};
+use crate::{LabError, LabFolder, Uid, part_logs};
 pub use agent::{MachineOptions, run_machine};
 pub use archive::{restore_volume, save_volume};
 use container::Container;
@@ -123,7 +124,8 @@ pub fn processors() -> u32 {
 /// answers.
 #[must_use]
 pub fn missing_images(plan: &Plan) -> BTreeSet<&str> {
-    let names = every_machine(plan)
+    let names = plan
+        .machines()
         .filter(|it| it.software.build.is_none())
         .filter_map(|it| it.software.image.as_deref());
     let mut names: BTreeSet<&str> = names.collect();
@@ -179,7 +181,8 @@ pub(crate) struct DockerOptions {
 pub(crate) struct Docker {
     engine: Engine,
     docker_options: DockerOptions,
-    events: MachineEvents,
+    /// The lab's queue for what happens to a machine without the lab causing it.
+    inbox: Sender<Input>,
     sockets: PathBuf,
     /// The address at which this computer reaches each array, by the array's index.
     portals: BTreeMap<usize, SocketAddr>,
@@ -192,12 +195,12 @@ impl Docker {
     /// None answers.
     pub(crate) fn new(
         docker_options: DockerOptions,
-        events: MachineEvents,
+        inbox: Sender<Input>,
     ) -> Result<Self, LabError> {
         Ok(Self {
             engine: Engine::connect()?,
             docker_options,
-            events,
+            inbox,
             sockets: PathBuf::new(),
             portals: BTreeMap::new(),
         })
@@ -235,7 +238,7 @@ impl Docker {
                 config,
             };
             wanted.install(lab, &spec.launch()?)?;
-            create_log(&lab.log(&wanted.name))?;
+            part_logs::open(&lab.log(&wanted.name))?;
             bodies.push((wanted.name.clone(), spec.body()?));
         }
         Ok(bodies)
@@ -313,7 +316,7 @@ impl MachineFactory for Docker {
         let line = |it: &Wanted| (it.name.clone(), (it.id, Arc::new(Line::default())));
         let lines: Lines = wanted.iter().map(line).collect();
         let socket = folder.part_socket(MACHINES)?;
-        line::listen(&socket, lines.clone(), self.events.clone())
+        line::listen(&socket, lines.clone(), self.inbox.clone())
             .map_err(LabError::path("listen at", &socket))?;
         self.start_all(folder, bodies, &origins, ledger)?;
         if self.docker_options.is_kept {
@@ -323,8 +326,9 @@ impl MachineFactory for Docker {
         let machine = |wanted: &Wanted| -> Option<Box<dyn Machine>> {
             let (_, line) = lines.get(&wanted.name)?;
             let name = container_name(folder.uid(), &wanted.name);
-            let (events, machine) = (self.events.clone(), wanted.name.clone());
-            let report = move |why| events.send(MachineEvent::EngineError(machine.clone(), why));
+            let inbox = self.inbox.clone();
+            let machine = wanted.name.clone();
+            let report = move |why| drop(inbox.send(Input::EngineError(machine.clone(), why)));
             Some(Box::new(Container::new(
                 name,
                 folder.mark(&wanted.name),
@@ -395,9 +399,4 @@ fn portal_socket(sockets: &Path, array: usize) -> PathBuf {
 
 fn container_name(lab: &Uid, machine: &str) -> String {
     format!("looksalive-{lab}-{machine}")
-}
-
-fn create_log(log: &Path) -> Result<(), LabError> {
-    let created = File::options().create(true).append(true).open(log);
-    created.map(drop).map_err(LabError::path("write to", log))
 }

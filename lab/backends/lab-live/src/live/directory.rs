@@ -185,13 +185,9 @@ fn listen(
 ) -> Result<(Server, u16), LabError> {
     let failed = |error: StartError| failed(directory, &error);
     let mut options = options(directory, folder)?;
-    if let Some(base) = directory.port_base {
-        options.port_base = base;
-        let server = Server::start(&options, listener(progress)).map_err(failed)?;
-        return Ok((server, base));
-    }
+    let bases = directory.port_base.map_or(PORT_BASES, |it| it..=it);
     let mut last = None;
-    for base in PORT_BASES.step_by(PORT_BASE_STEP) {
+    for base in bases.step_by(PORT_BASE_STEP) {
         options.port_base = base;
         match Server::start(&options, listener(progress)) {
             Ok(server) => return Ok((server, base)),

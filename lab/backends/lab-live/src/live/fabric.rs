@@ -171,8 +171,8 @@ impl Switch {
         }
     }
 
-    fn put_all(&self, arrival: &Arrived, bytes: &Arc<[u8]>) {
-        arrival.to.iter().for_each(|it| self.put(it, bytes));
+    fn put_all(&self, to: Stations, bytes: &Arc<[u8]>) {
+        to.iter().for_each(|it| self.put(it, bytes));
     }
 
     /// Learns a frame's source address, and returns its receivers: the station with the destination
@@ -196,12 +196,6 @@ impl Switch {
             None => all,
         }
     }
-}
-
-/// The receivers that a message reaches after the same delay.
-struct Arrived {
-    to: Stations,
-    after: Duration,
 }
 
 /// The multicast bit in the first byte of an Ethernet address.
@@ -298,8 +292,7 @@ impl Carrier {
             let mut bytes = bytes.clone();
             way.wear(&mut bytes);
             let message = frames::encode(&FromFabric::Datagram { network, bytes }).into();
-            let (to, after) = (to.into(), way.after);
-            self.put(&switch, Arrived { to, after }, message);
+            self.put(&switch, to.into(), way.after, message);
         }
     }
 
@@ -363,7 +356,6 @@ impl Carrier {
         let message = |frame| frames::encode(&FromFabric::Ethernet { network, frame }).into();
         let intact: Arc<[u8]> = message(frame.clone());
         for (to, way) in arrivals {
-            let (to, after) = (Stations::one(to), way.after);
             let message = match way.damage {
                 None => Arc::clone(&intact),
                 Some(_) => {
@@ -372,26 +364,22 @@ impl Carrier {
                     message(frame)
                 }
             };
-            self.put(switch, Arrived { to, after }, message);
+            self.put(switch, Stations::one(to), way.after, message);
         }
     }
 
-    fn put(&self, switch: &Switch, arrived: Arrived, message: Arc<[u8]>) {
-        if arrived.after.is_zero() {
-            switch.put_all(&arrived, &message);
-        } else {
-            self.put_later(arrived, message);
+    /// Delivers a message after a delay.
+    fn put(&self, switch: &Switch, to: Stations, after: Duration, message: Arc<[u8]>) {
+        if after.is_zero() {
+            return switch.put_all(to, &message);
         }
-    }
-
-    fn put_later(&self, arrived: Arrived, message: Arc<[u8]>) {
         let Ok(place) = Arc::clone(&self.delayed).try_acquire_owned() else {
             return;
         };
         let fabric = self.fabric.clone();
         tokio::spawn(async move {
-            tokio::time::sleep(fabric.clock.real(arrived.after)).await;
-            fabric.switch.lock().put_all(&arrived, &message);
+            tokio::time::sleep(fabric.clock.real(after)).await;
+            fabric.switch.lock().put_all(to, &message);
             drop(place);
         });
     }

@@ -6,7 +6,7 @@
 //! lab's folder points to the namespace while it exists.
 
 use std::ffi::OsString;
-use std::fs::{self, File};
+use std::fs;
 use std::io::{BufRead, BufReader};
 use std::net::SocketAddr;
 use std::ops::Range;
@@ -327,9 +327,7 @@ impl Agent {
 
     fn start(&mut self, site: &Site) -> Result<Readiness, LabError> {
         let folder = &site.folder;
-        let log = folder.log(&self.name);
-        let errors = File::options().create(true).append(true).open(&log);
-        let errors = errors.map_err(LabError::path("write to", &log))?;
+        let errors = part_logs::open(&folder.log(&self.name))?;
         let log_length = errors.metadata().map_or(0, |it| it.len());
         let mut command = crate::local::bound_to_this(&site.options.program);
         command
@@ -387,11 +385,8 @@ impl Drop for Agent {
 }
 
 fn signal(child: &Child, signal: Signal) {
-    let pid = i32::try_from(child.id()).ok().and_then(Pid::from_raw);
-    if let Some(pid) = pid {
-        // An agent that has already ended needs no signal.
-        let _gone = kill_process_group(pid, signal);
-    }
+    // An agent that has already ended needs no signal.
+    let _gone = kill_process_group(Pid::from_child(child), signal);
 }
 
 /// Creates a symbolic link, replacing an earlier one.

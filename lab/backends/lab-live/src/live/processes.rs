@@ -49,7 +49,7 @@ impl ProcessFinder {
             let resource = all
                 .resource_of(process)
                 .filter(|it| is_program(plan, *it))?;
-            let node = *self.nodes.get(&*all.mark(process, family::NODE)?)?;
+            let node = *self.nodes.get(all.mark(process, family::NODE)?)?;
             family::is_running(process).then_some(Instance { node, resource })
         };
         let processes = all.programs(family::LAB, self.lab.as_str());

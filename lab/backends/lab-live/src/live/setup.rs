@@ -15,7 +15,7 @@ use lab_environment::tap::Tap;
 use lab_plan::Plan;
 
 use super::fabric::Fabric;
-use super::input::Input;
+
 use super::site::Site;
 use super::{Backend, LiveOptions, checkers, hosts, resolver, server};
 use crate::docker::{self, Docker};
@@ -23,7 +23,7 @@ use crate::gate::Gate;
 use crate::kept::{Record, Settings};
 use crate::ledger::{Ledger, LedgerEntry};
 use crate::local::Local;
-use crate::machine::{MachineEvent, MachineEvents, MachineFactory};
+use crate::machine::MachineFactory;
 use crate::{LabError, LabFolder, requirements};
 
 const LOCK_TRIES: u32 = 100;
@@ -197,13 +197,6 @@ pub(super) fn machine_factory(
             is_kept: options.keeps_data,
         }));
     }
-    let sender = inbox.clone();
-    let events = MachineEvents::new(move |event| {
-        let _closing = sender.send(match event {
-            MachineEvent::Power(machine, on) => Input::Power(machine, on),
-            MachineEvent::EngineError(machine, why) => Input::EngineError(machine, why),
-        });
-    });
     let docker_options = docker::DockerOptions {
         program,
         arrays: plan.arrays.len(),
@@ -219,5 +212,5 @@ pub(super) fn machine_factory(
         is_kept: options.keeps_data,
         relays_kdc: resolver::relays_kdc(plan, options),
     };
-    Ok(Box::new(Docker::new(docker_options, events)?))
+    Ok(Box::new(Docker::new(docker_options, inbox.clone())?))
 }

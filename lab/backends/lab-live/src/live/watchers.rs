@@ -3,7 +3,6 @@
 //! Each client is a process in its machine's network namespace that probes a cluster address and
 //! prints each result. Without virtual NICs, the lab simulates the clients instead.
 
-use std::fs::File;
 use std::io::{BufRead, BufReader};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
@@ -19,8 +18,8 @@ use serde_json::Value;
 
 use super::input::Input;
 use super::site::Site;
-use crate::LabError;
 use crate::ledger::Ledger;
+use crate::{LabError, part_logs};
 
 /// The clients that run, at most one for each workload.
 #[derive(Debug)]
@@ -95,9 +94,7 @@ impl Watchers {
         } = &*self.site;
         let name = client.workload.name.clone();
         let (_, address) = &client.target;
-        let log = folder.log(&format!("workload-{name}"));
-        let errors = File::options().create(true).append(true).open(&log);
-        let errors = errors.map_err(LabError::path("write to", &log))?;
+        let errors = part_logs::open(&folder.log(&format!("workload-{name}")))?;
         let program = &options.program;
         let mut command = Command::new(program);
         command
