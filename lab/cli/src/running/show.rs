@@ -43,8 +43,6 @@ enum Listed {
 pub(crate) struct Stored {
     /// False if its daemon was killed.
     pub(crate) stopped: bool,
-    /// Whether `gc` leaves its data alone, which it always does.
-    pub(crate) protected: bool,
     pub(crate) backend: &'static str,
     pub(crate) size_bytes: u64,
     pub(crate) snapshots: Vec<String>,

@@ -264,7 +264,6 @@ pub(crate) fn stored(lab: &Found) -> Option<Stored> {
     let record = Record::read(&folder).ok()?.filter(|_| is_stopped(lab))?;
     Some(Stored {
         stopped: record.state == State::Stopped,
-        protected: true,
         backend: record.settings.backend.label(),
         size_bytes: lab_live::kept::size(&folder),
         snapshots: Vec::from_iter(Snapshot::all(&folder).into_iter().map(|it| it.name)),

@@ -359,7 +359,7 @@ pub(super) enum Kind {
     Node,
     Network,
     Interface,
-    #[value(name = "role", alias = "group")]
+    #[value(name = "role")]
     Group,
     Resource,
     Type,
