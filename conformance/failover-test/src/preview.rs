@@ -447,7 +447,7 @@ fn check_roles(binding: &Binding, predicted: &Run) -> Result<(), String> {
             return Err(format!(
                 "the plan is predicted to leave {} down {when}; add `do: online` if it stops \
                  that role, or else see why with `looksalive run` without a cluster",
-                import::some_of(&down)
+                base::some_of(&down)
             ));
         }
     }

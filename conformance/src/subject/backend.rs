@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use base::{NodeId, NodeSet, NodeState, QuorumState, ResourceId, ResourceState, Timestamp};
 use lab_backend::checkers::Violation;
-use lab_backend::log::What;
+use lab_backend::log::EntryKind;
 use lab_backend::observation::{authority, running_on};
 use lab_backend::{Backend, CORE_GROUP, NodeSnapshot, is_elsewhere};
 use lab_environment::tap::{FrameSeen, Tap};
@@ -299,7 +299,7 @@ fn observe(world: &dyn Backend, seen: &mut Observation, read: &mut usize) {
     seen.holders = plan.disks.iter().map(holder).collect();
     let entries = world.log.entries();
     for entry in entries.get(*read..).unwrap_or_default() {
-        if let What::Notice(node, notice) = &entry.what {
+        if let EntryKind::Notice(node, notice) = &entry.what {
             let (at, node) = (since_start(entry.at), plan.names.of_node(*node));
             super::calls::record(&mut seen.calls, plan, (at, &node), notice);
             seen.events.push(Event {

@@ -17,7 +17,7 @@ use crate::arguments::variables::Variables;
 use crate::real;
 use crate::terminal::exit::Exit;
 use crate::terminal::format::{Format, VerdictFormat};
-use crate::terminal::github::{self, Finding, Level};
+use crate::terminal::github::{self, Annotation, Level};
 use crate::terminal::output;
 use crate::terminal::progress::during;
 
@@ -128,7 +128,7 @@ fn annotate(path: &Path, outcome: Result<&Checked, &std::io::Error>) -> anyhow::
         let position = checked.source.position(one.span.start);
         let file = PathBuf::from(checked.source.name_at(one.span.start));
         let hint = one.hint.as_deref().unwrap_or_default();
-        Finding {
+        Annotation {
             level: match one.severity {
                 Severity::Error => Level::Error,
                 Severity::Warning => Level::Warning,
@@ -145,7 +145,7 @@ fn annotate(path: &Path, outcome: Result<&Checked, &std::io::Error>) -> anyhow::
             (found.collect(), format!("{text}{}\n", summary(checked)))
         }
         Err(error) => {
-            let unreadable = Finding {
+            let unreadable = Annotation {
                 level: Level::Error,
                 place: None,
                 title: lab_file::Rule::Unreadable.name().to_owned(),

@@ -18,7 +18,7 @@ const PAST_MAX: usize = 1_000;
 
 /// The most recent frames of a running lab.
 #[derive(Clone, Debug)]
-pub struct Reel {
+pub struct RecentFrames {
     recorder: Recorder,
     clients: AddedClients,
 }
@@ -38,7 +38,7 @@ pub struct News {
     clients: Vec<ClientTimeline>,
 }
 
-impl Reel {
+impl RecentFrames {
     /// Returns an empty reel. That of a ticket records only what an administrator can see.
     #[must_use]
     pub fn of(lab: &Lab) -> Self {

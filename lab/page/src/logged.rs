@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use base::{GroupId, GroupState, HaltReason, NodeId, NodeSet, NodeStanding, Notice};
 use lab_backend::Backend;
-use lab_backend::log::{Entry, What, WorldEvent};
+use lab_backend::log::{Entry, EntryKind, WorldEvent};
 use lab_backend::observation::{NodeSeen, Observation, Observer};
 use serde::Serialize;
 
@@ -45,16 +45,16 @@ impl Logged {
     /// Processes a log entry. Returns the nodes whose count of votes it changes.
     pub(crate) fn apply_entry(&mut self, entry: &Entry) -> Option<NodeSet> {
         match entry.what {
-            What::Notice(node, Notice::ViewInstalled { members, .. }) => {
+            EntryKind::Notice(node, Notice::ViewInstalled { members, .. }) => {
                 self.views.insert(node, members);
             }
-            What::Notice(_, Notice::GroupMoved { group, to, .. }) => {
+            EntryKind::Notice(_, Notice::GroupMoved { group, to, .. }) => {
                 self.moves.insert(group, to);
             }
-            What::Notice(by, Notice::NodeIsolated { node }) => {
+            EntryKind::Notice(by, Notice::NodeIsolated { node }) => {
                 self.standings.insert(node, (NodeStanding::Isolated, by));
             }
-            What::Notice(by, Notice::NodeQuarantined { node }) => {
+            EntryKind::Notice(by, Notice::NodeQuarantined { node }) => {
                 self.standings.insert(node, (NodeStanding::Quarantined, by));
             }
             _ => {}
@@ -121,10 +121,12 @@ impl Logged {
 /// Returns the node whose count of votes an entry changes, and the new count.
 fn count_of(entry: &Entry) -> Option<(NodeId, Option<Count>)> {
     Some(match entry.what {
-        What::Notice(node, Notice::WitnessNeeded { .. }) => (node, Some(Count::Open)),
-        What::Notice(node, Notice::QuorumForced { .. }) => (node, Some(Count::Forced)),
-        What::Notice(node, Notice::QuorumCounted { held: true, .. }) => (node, Some(Count::Held)),
-        What::Notice(
+        EntryKind::Notice(node, Notice::WitnessNeeded { .. }) => (node, Some(Count::Open)),
+        EntryKind::Notice(node, Notice::QuorumForced { .. }) => (node, Some(Count::Forced)),
+        EntryKind::Notice(node, Notice::QuorumCounted { held: true, .. }) => {
+            (node, Some(Count::Held))
+        }
+        EntryKind::Notice(
             node,
             Notice::QuorumCounted {
                 have,
@@ -140,8 +142,8 @@ fn count_of(entry: &Entry) -> Option<(NodeId, Option<Count>)> {
                 total,
             })),
         ),
-        What::World(WorldEvent::ServiceEnded(_, HaltReason::QuorumLost)) => return None,
-        What::World(
+        EntryKind::World(WorldEvent::ServiceEnded(_, HaltReason::QuorumLost)) => return None,
+        EntryKind::World(
             WorldEvent::ServiceStarted(node)
             | WorldEvent::ServiceEnded(node, _)
             | WorldEvent::ServiceKilled(node)
@@ -164,9 +166,9 @@ pub(crate) enum News {
 impl News {
     pub(crate) fn of(entry: &Entry) -> Option<Self> {
         Some(match entry.what {
-            What::Notice(node, Notice::QuorumCounted { .. }) => Self::Counted(node),
-            What::Notice(node, Notice::ServiceStarted { .. }) => Self::Started(node),
-            What::World(WorldEvent::ServiceEnded(node, why)) => {
+            EntryKind::Notice(node, Notice::QuorumCounted { .. }) => Self::Counted(node),
+            EntryKind::Notice(node, Notice::ServiceStarted { .. }) => Self::Started(node),
+            EntryKind::World(WorldEvent::ServiceEnded(node, why)) => {
                 Self::Stopped(node, why == HaltReason::QuorumLost)
             }
             _ => return None,
@@ -185,7 +187,7 @@ impl News {
 /// Returns whether an entry reports a group as online although a fault, which the group's node has
 /// not detected yet, has already stopped it.
 pub(crate) fn is_outdated(entry: &Entry, world: &dyn Backend) -> bool {
-    let What::Notice(_, Notice::GroupState { group, state }) = entry.what else {
+    let EntryKind::Notice(_, Notice::GroupState { group, state }) = entry.what else {
         return false;
     };
     state == GroupState::Online

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use base::{NodeId, NodeSet, Notice, Timestamp};
 use lab_backend::Backend;
-use lab_backend::log::{Entry, What, WorldEvent};
+use lab_backend::log::{Entry, EntryKind, WorldEvent};
 use lab_environment::{Fault, MachineFault, RunState};
 use lab_plan::Plan;
 use middle::settings::{Distance, Heartbeat, Settings};
@@ -46,10 +46,11 @@ pub(crate) struct Heartbeats {
 impl Heartbeats {
     pub(crate) fn apply_entry(&mut self, entry: &Entry) {
         self.hung = match &entry.what {
-            What::World(WorldEvent::Fault(_, Fault::Machine(node, MachineFault::ServiceHangs))) => {
-                self.hung.union(NodeSet::one(*node))
-            }
-            What::World(WorldEvent::Thawed(node) | WorldEvent::ServiceStarted(node)) => {
+            EntryKind::World(WorldEvent::Fault(
+                _,
+                Fault::Machine(node, MachineFault::ServiceHangs),
+            )) => self.hung.union(NodeSet::one(*node)),
+            EntryKind::World(WorldEvent::Thawed(node) | WorldEvent::ServiceStarted(node)) => {
                 self.hung.iter().filter(|it| it != node).collect()
             }
             _ => self.hung,
@@ -147,11 +148,11 @@ pub(crate) struct Wait {
 impl Wait {
     pub(crate) fn of(entry: &Entry, plan: &Plan) -> Option<Self> {
         let (kind, of, length) = match &entry.what {
-            What::Notice(_, Notice::DiskChallenged { disk }) => {
+            EntryKind::Notice(_, Notice::DiskChallenged { disk }) => {
                 let length = plan.settings.disk_challenge_wait;
                 ("challenge", plan.names.of_disk(*disk), length)
             }
-            What::Notice(_, Notice::LostOwnerAwaited { group, span, .. }) => {
+            EntryKind::Notice(_, Notice::LostOwnerAwaited { group, span, .. }) => {
                 ("lost-owner", plan.names.of_group(*group), *span)
             }
             _ => return None,

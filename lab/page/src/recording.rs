@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use base::Timestamp;
 use lab_backend::Backend;
-use lab_backend::log::{Entry, What, WorldEvent};
+use lab_backend::log::{Entry, EntryKind, WorldEvent};
 use lab_backend::words::{self, Event};
 use lab_file::model::{Lab, Level};
 use lab_report::report::clients::ClientTimeline;
@@ -379,7 +379,7 @@ impl Recorder {
         let new = world.log.unread(&mut self.heard);
         let (plan, hides_causes) = (&world.plan, self.hides_causes);
         // An administrator has the nodes' logs, but no record of what was done to the lab.
-        let is_shown = |entry: &Entry| !hides_causes || matches!(entry.what, What::Notice(..));
+        let is_shown = |entry: &Entry| !hides_causes || matches!(entry.what, EntryKind::Notice(..));
         let is_past = hides_causes && first == 0;
         let timeline_line = |(place, entry): (usize, &Entry)| TimelineLine {
             entry: place,
@@ -395,7 +395,7 @@ impl Recorder {
             news: News::of(entry),
             fault: fault_of(entry),
             harm: match &entry.what {
-                What::World(WorldEvent::Fault(_, fault)) => {
+                EntryKind::World(WorldEvent::Fault(_, fault)) => {
                     Some(words::fault_text(fault, &plan.names))
                 }
                 _ => None,
@@ -413,14 +413,14 @@ impl Recorder {
 
 fn is_question(entry: &Entry) -> bool {
     let word = StepType::Ask.label();
-    matches!(&entry.what, What::World(WorldEvent::Step(text)) if text.starts_with(word))
+    matches!(&entry.what, EntryKind::World(WorldEvent::Step(text)) if text.starts_with(word))
 }
 
 /// Returns the number of the fault that begins with an entry; negative for a fault that ends.
 fn fault_of(entry: &Entry) -> Option<i64> {
     match &entry.what {
-        What::World(WorldEvent::Fault(id, _)) => i64::try_from(id.0).ok(),
-        What::World(WorldEvent::Healed(id)) => i64::try_from(id.0).ok().map(|id| -id),
+        EntryKind::World(WorldEvent::Fault(id, _)) => i64::try_from(id.0).ok(),
+        EntryKind::World(WorldEvent::Healed(id)) => i64::try_from(id.0).ok().map(|id| -id),
         _ => None,
     }
 }

@@ -214,7 +214,8 @@ impl State {
             .take_while(|it| world.now() < it.at + world.plan.times.boot);
         let is_booting = !machine.runs
             && last_start.into_iter().any(|it| {
-                it.what == lab_backend::log::What::World(lab_backend::log::WorldEvent::PowerOn(id))
+                it.what
+                    == lab_backend::log::EntryKind::World(lab_backend::log::WorldEvent::PowerOn(id))
             });
         match self.unreachable.get(node).filter(|it| it.0 > self.now()) {
             Some((_, false)) => Some(LATENCY),

@@ -81,7 +81,7 @@ fn events(world: &dyn Backend, node: NodeId, after: u64) -> Vec<Value> {
         .zip(world.log.entries())
         .skip(after.try_into().unwrap());
     let event = |(record, entry): (u64, &lab_backend::log::Entry)| {
-        let lab_backend::log::What::Notice(by, notice) = &entry.what else {
+        let lab_backend::log::EntryKind::Notice(by, notice) = &entry.what else {
             return None;
         };
         let id = notice.event_id().filter(|_| *by == node)?;

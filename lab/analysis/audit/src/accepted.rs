@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use import::some_of;
+use base::some_of;
 use lab_file::Acceptance;
 use serde::Serialize;
 

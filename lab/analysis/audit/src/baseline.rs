@@ -272,7 +272,7 @@ fn defects(subject: &Subject) -> BTreeMap<DefectKind, String> {
         .defects()
         .chunk_by(|one, other| one.kind == other.kind);
     let clause = |all: &[admin_api::Defect]| {
-        import::some_of(&Vec::from_iter(all.iter().map(|it| it.text.clone())))
+        base::some_of(&Vec::from_iter(all.iter().map(|it| it.text.clone())))
     };
     kinds.map(|it| (it[0].kind, clause(it))).collect()
 }

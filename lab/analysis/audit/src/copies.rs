@@ -4,8 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use admin_api::{Defect, DefectKind};
-use base::{GroupId, NodeSet};
-use import::some_of;
+use base::{GroupId, NodeSet, some_of};
 use lab_file::model::{CopyState, Replication};
 use serde::Serialize;
 use sim::World;

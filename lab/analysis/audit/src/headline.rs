@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use base::counted;
-use import::{NoteKind, some_of};
+use base::{counted, some_of};
+use import::NoteKind;
 
 use crate::failure::FailureKind;
 use crate::report::{PlayedFailure, Report, Verdict};

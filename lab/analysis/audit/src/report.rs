@@ -113,7 +113,7 @@ pub struct PlayedFailure {
     /// The invariant that did not hold, which makes the audit inconclusive.
     pub violation: Option<String>,
     /// The longest time in which two nodes ran the same thing; set only if `played` is true.
-    pub overlap: Option<lab_report::report::Finding>,
+    pub overlap: Option<lab_report::report::LateStop>,
     /// The position in [`Report::failures`] of the equivalent failure that was played; this
     /// failure's own position if `played` is true.
     #[serde(skip)]

@@ -134,12 +134,12 @@ impl Report {
 impl Finding {
     /// Returns what a finding says without its failures, as a clause for the verdict.
     pub(crate) fn clause(&self) -> String {
-        let roles = import::some_of(&Vec::from_iter(self.roles.iter().cloned()));
+        let roles = base::some_of(&Vec::from_iter(self.roles.iter().cloned()));
         match self.kind {
             FindingKind::Unreachable => format!("clients do not reach {roles}"),
             FindingKind::Guest => format!("nothing restarts guests that are no role: {roles}"),
             _ if self.objects.is_empty() => self.cause.clone(),
-            _ => format!("{}: {}", self.cause, import::some_of(&self.objects)),
+            _ => format!("{}: {}", self.cause, base::some_of(&self.objects)),
         }
     }
 }

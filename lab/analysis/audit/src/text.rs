@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::fmt::{self, Write};
 
 use admin_api::Advice;
-use base::counted;
-use import::{NoteKind, some_of};
+use base::{counted, some_of};
+use import::NoteKind;
 
 use crate::failure::FailureKind;
 use crate::finding::{Finding, FindingKind};
@@ -132,7 +132,7 @@ impl Report {
             .collect();
         all.sort_by_key(|(played, it)| (played.kind, std::cmp::Reverse(it.took.duration())));
         all.dedup_by_key(|(played, _)| played.kind);
-        let line = |(played, it): (&PlayedFailure, &lab_report::report::Finding)| {
+        let line = |(played, it): (&PlayedFailure, &lab_report::report::LateStop)| {
             format!("when {}: {}", played.failure, it.text).into()
         };
         let lines = all.into_iter().map(line).collect();

@@ -39,7 +39,7 @@ pub use columns::UNKNOWN_PROPERTIES;
 pub use gathering::{collector_with_logs, logs_script};
 pub use limits::{INPUT_BYTES_MAX, Tally, check_total_size};
 pub use model::{ClosedAddress, Location, MissingSwitch, Model, UnreplicatedDisks, kind_of};
-pub use notes::{Note, NoteKind, Notes, some_of};
+pub use notes::{Note, NoteKind, Notes};
 pub use parts::{Part, merge, needs_nodes, why_no_cluster};
 pub use read::archive::{has_listing_ending, is_named_after_cmdlet, unzip};
 pub use read::{Input, ParsedFile, is_listing};

@@ -1,6 +1,6 @@
 //! Notes on the ways in which an imported lab differs from the real cluster.
 
-pub use base::some_of;
+use base::some_of;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 

@@ -78,7 +78,7 @@ pub fn listed_cluster(logs: &mut Logs) -> Option<SimulatedCluster> {
 /// Returns the names of some files for a sentence; `None` if there are none.
 fn names(logs: &Logs, indices: &[usize]) -> Option<String> {
     let names = Vec::from_iter(indices.iter().map(|it| logs.files[*it].name.clone()));
-    (!names.is_empty()).then(|| import::some_of(&names))
+    (!names.is_empty()).then(|| base::some_of(&names))
 }
 
 fn cluster_of_lab(labs: &[Input], notes: &mut Vec<String>) -> Result<Subject, String> {

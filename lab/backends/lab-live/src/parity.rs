@@ -9,7 +9,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use base::{DiskId, GroupId, GroupState, NodeId, NodeSet, Notice, ResourceState};
-use lab_backend::log::{Entry, What, WorldEvent};
+use lab_backend::log::{Entry, EntryKind, WorldEvent};
 use lab_backend::words;
 use lab_environment::Fault;
 use lab_plan::Plan;
@@ -43,17 +43,17 @@ pub fn outline(entries: &[Entry], plan: &Plan) -> Vec<Piece> {
     for (place, entry) in entries.iter().enumerate() {
         match &entry.what {
             // Faults that are injected together belong to one piece.
-            What::World(WorldEvent::Fault(..)) if at_once => {}
-            What::World(WorldEvent::Fault(..)) => {
+            EntryKind::World(WorldEvent::Fault(..)) if at_once => {}
+            EntryKind::World(WorldEvent::Fault(..)) => {
                 cuts.push(place);
                 at_once = true;
             }
-            What::World(WorldEvent::Healed(_) | WorldEvent::Asked(..)) => {
+            EntryKind::World(WorldEvent::Healed(_) | WorldEvent::Asked(..)) => {
                 cuts.push(place);
                 at_once = false;
             }
-            What::World(_) => {}
-            What::Notice(..) => at_once = false,
+            EntryKind::World(_) => {}
+            EntryKind::Notice(..) => at_once = false,
         }
     }
     let ends = cuts.iter().skip(1).copied().chain([entries.len()]);
@@ -126,7 +126,7 @@ fn piece(entries: &[Entry], plan: &Plan) -> Piece {
 /// Returns the nodes that machine faults hit. Their chains depend on timing, so they are omitted.
 fn hit(entries: &[Entry]) -> NodeSet {
     let node = |entry: &Entry| match &entry.what {
-        What::World(WorldEvent::Fault(_, Fault::Machine(node, _))) => Some(*node),
+        EntryKind::World(WorldEvent::Fault(_, Fault::Machine(node, _))) => Some(*node),
         _ => None,
     };
     entries.iter().filter_map(node).collect()
@@ -138,13 +138,13 @@ fn title(entries: &[Entry], plan: &Plan) -> String {
         return String::new();
     };
     match &entry.what {
-        What::World(WorldEvent::Fault(_, fault @ Fault::Machine(..))) => {
+        EntryKind::World(WorldEvent::Fault(_, fault @ Fault::Machine(..))) => {
             let text = words::fault_text(fault, &plan.names);
             let what = text.split_once(' ').map_or(text.as_str(), |(_, what)| what);
             format!("a node: {what}")
         }
-        What::World(WorldEvent::Healed(_)) => "a fault ends".to_owned(),
-        What::World(WorldEvent::Asked(..)) => "an administrator asks".to_owned(),
+        EntryKind::World(WorldEvent::Healed(_)) => "a fault ends".to_owned(),
+        EntryKind::World(WorldEvent::Asked(..)) => "an administrator asks".to_owned(),
         _ => words::event(entry, &plan.names).text,
     }
 }
@@ -155,7 +155,7 @@ fn node_chain(entries: &[Entry], plan: &Plan, node: NodeId) -> Vec<String> {
     let mut chain = Chain::default();
     let mut lost = BTreeSet::new();
     for entry in entries {
-        let What::Notice(by, notice) = &entry.what else {
+        let EntryKind::Notice(by, notice) = &entry.what else {
             continue;
         };
         if *by != node {
@@ -203,7 +203,7 @@ fn group_chain(entries: &[Entry], plan: &Plan, id: GroupId) -> Vec<String> {
     let mut online = BTreeSet::new();
     let (mut owner, mut ends) = (None, None::<GroupState>);
     for entry in entries {
-        let What::Notice(_, notice) = &entry.what else {
+        let EntryKind::Notice(_, notice) = &entry.what else {
             continue;
         };
         match notice {
@@ -351,7 +351,9 @@ scenario:
     #[test]
     fn a_disk_that_is_held_without_arbitration_is_a_difference() {
         let found = difference(|entries| {
-            entries.retain(|it| !matches!(it.what, What::Notice(_, Notice::DiskChallenged { .. })));
+            entries.retain(|it| {
+                !matches!(it.what, EntryKind::Notice(_, Notice::DiskChallenged { .. }))
+            });
         });
         assert_eq!(found.len(), 1);
         assert!(found[0].first[0].contains("arbitration"), "{found:?}");
@@ -363,14 +365,14 @@ scenario:
         let found = difference(|entries| {
             let place = |entries: &[Entry], fits: &dyn Fn(&Notice) -> bool| {
                 entries.iter().rposition(|it| match &it.what {
-                    What::Notice(_, notice) => fits(notice),
-                    What::World(_) => false,
+                    EntryKind::Notice(_, notice) => fits(notice),
+                    EntryKind::World(_) => false,
                 })
             };
             let counted = |it: &Notice| matches!(it, Notice::QuorumCounted { .. });
             let quorum = place(entries, &counted).unwrap();
             let entry = entries.remove(quorum);
-            let faults = |it: &Entry| matches!(it.what, What::World(WorldEvent::Fault(..)));
+            let faults = |it: &Entry| matches!(it.what, EntryKind::World(WorldEvent::Fault(..)));
             let fault = entries.iter().rposition(faults).unwrap();
             entries.insert(fault + 1, entry);
         });

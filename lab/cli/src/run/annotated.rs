@@ -5,28 +5,28 @@ use std::path::Path;
 use lab_report::report::{RunReport, Step, Verdict};
 
 use super::case::cases;
-use crate::terminal::github::{self, Finding, Level};
+use crate::terminal::github::{self, Annotation, Level};
 
 /// Prints the annotations of a run, and adds the run to the summary of the workflow step.
 pub(super) fn tell(file: &Path, run: &RunReport) -> anyhow::Result<()> {
     let steps = run.steps.iter().filter_map(|step| of_step(file, step));
-    let rules = run.violations.iter().map(|broken| Finding {
+    let rules = run.violations.iter().map(|broken| Annotation {
         level: Level::Error,
         place: Some((file.to_owned(), 1, 1)),
         title: format!("invariant {}", broken.invariant),
         message: format!("{} ({})", broken.what, broken.clause),
     });
-    let why = run.why.iter().map(|why| Finding {
+    let why = run.why.iter().map(|why| Annotation {
         level: Level::Warning,
         place: Some((file.to_owned(), 1, 1)),
         title: format!("run {}", run.verdict.label()),
         message: why.clone(),
     });
-    let findings: Vec<Finding> = steps.chain(rules).chain(why).collect();
+    let findings: Vec<Annotation> = steps.chain(rules).chain(why).collect();
     github::tell(&findings, &title(run), &text(run))
 }
 
-fn of_step(file: &Path, step: &Step) -> Option<Finding> {
+fn of_step(file: &Path, step: &Step) -> Option<Annotation> {
     let level = match step.verdict {
         Verdict::Failed => Level::Error,
         Verdict::Inconclusive => Level::Warning,
@@ -34,7 +34,7 @@ fn of_step(file: &Path, step: &Step) -> Option<Finding> {
     };
     let file = step.file.as_deref().map_or(file, Path::new);
     let detail = step.detail.as_deref().unwrap_or_default();
-    Some(Finding {
+    Some(Annotation {
         level,
         place: Some((file.to_owned(), step.line, step.column)),
         title: format!("{} {}", step.step.label(), step.verdict.label()),

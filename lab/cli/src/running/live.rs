@@ -5,7 +5,7 @@ use admin_api::{Refusal, Request, Response, Status};
 use admin_server::access::{Folder, client};
 use anyhow::{Context, bail};
 use lab_session::Session;
-use page::live::Reel;
+use page::live::RecentFrames;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -20,7 +20,7 @@ const STEP_KEYS: [&str; 9] = [
 
 /// A recorder that starts at the page's first request, so that an unwatched lab has no overhead.
 #[derive(Default)]
-pub(crate) struct Recorder(Option<Reel>);
+pub(crate) struct Recorder(Option<RecentFrames>);
 
 impl Recorder {
     pub(crate) fn look(&mut self, session: &Session) {
@@ -30,7 +30,9 @@ impl Recorder {
     }
 
     pub(crate) fn frames(&mut self, session: &Session, since: f64) -> Value {
-        let reel = self.0.get_or_insert_with(|| Reel::of(session.lab()));
+        let reel = self
+            .0
+            .get_or_insert_with(|| RecentFrames::of(session.lab()));
         reel.look(session.world());
         json!(reel.since(since, session))
     }

@@ -12,7 +12,7 @@ use std::time::Duration;
 use clap::Args;
 use lab_file::model::Lab;
 use serde_json::json;
-use sim::swarm::{Failure, SwarmPlan, Trial, plan, reduce, run_caught};
+use sim::swarm::{Failure, RunFailures, SwarmPlan, plan, reduce, run_caught};
 
 use crate::arguments::backend::{self, Backend};
 use crate::arguments::units;
@@ -133,7 +133,7 @@ impl Shrink {
                 output::error_text(&format!("\r{} of {} acts ", acts.len(), all.len()));
             }
             let suspects = Vec::new();
-            Ok(Trial { failures, suspects })
+            Ok(RunFailures { failures, suspects })
         });
         if watched {
             output::error_text("\n");

@@ -118,8 +118,7 @@ impl Explain {
                 Some(near) => format!("did you mean `{near}`?"),
                 None => "try 1135 or SameSubnetThreshold".to_owned(),
             };
-            let words =
-                import::some_of(&Vec::from_iter(unknown.iter().map(|it| format!("`{it}`"))));
+            let words = base::some_of(&Vec::from_iter(unknown.iter().map(|it| format!("`{it}`"))));
             output::error(&format!(
                 "unknown event, error or property: {words}; {hint}"
             ));

@@ -31,7 +31,7 @@ pub(crate) enum Level {
 
 /// A message that becomes an annotation.
 #[derive(Debug, Clone)]
-pub(crate) struct Finding {
+pub(crate) struct Annotation {
     pub(crate) level: Level,
     /// The file as this process names it, with line and column; `None` if the finding has no
     /// location.
@@ -44,7 +44,7 @@ pub(crate) struct Finding {
 ///
 /// # Errors
 /// When standard output or the summary cannot be written.
-pub(crate) fn tell(findings: &[Finding], title: &str, text: &str) -> anyhow::Result<()> {
+pub(crate) fn tell(findings: &[Annotation], title: &str, text: &str) -> anyhow::Result<()> {
     let workspace = env::var_os("GITHUB_WORKSPACE").map(PathBuf::from);
     let here = env::current_dir().unwrap_or_default();
     let root = workspace.as_deref().unwrap_or(&here);
@@ -67,7 +67,7 @@ fn append(path: &Path, text: &str) -> io::Result<()> {
     file.write_all(output::secrets::hide(text).as_bytes())
 }
 
-fn annotation(finding: &Finding, here: &Path, root: &Path) -> String {
+fn annotation(finding: &Annotation, here: &Path, root: &Path) -> String {
     let word = match finding.level {
         Level::Error => "error",
         Level::Warning => "warning",
@@ -129,7 +129,7 @@ mod tests {
     use super::*;
 
     fn shown(place: Option<(&str, u32, u32)>, message: &str) -> String {
-        let finding = Finding {
+        let finding = Annotation {
             level: Level::Error,
             place: place.map(|(file, line, column)| (file.into(), line, column)),
             title: "expect: 1, 2".to_owned(),

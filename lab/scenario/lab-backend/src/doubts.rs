@@ -62,7 +62,7 @@ doubts! {
 
 /// A moment at which a doubt has acted.
 #[derive(Clone, Copy, Debug)]
-pub struct Acted {
+pub struct DoubtEffect {
     /// When its effect was complete.
     pub at: Timestamp,
     /// The time that it has added; zero if it has decided an outcome instead.
@@ -73,7 +73,7 @@ pub struct Acted {
 #[derive(Clone, Debug, Default)]
 pub struct Doubts {
     /// The moments of each doubt, in order.
-    pub acted: BTreeMap<Doubt, Vec<Acted>>,
+    pub acted: BTreeMap<Doubt, Vec<DoubtEffect>>,
     /// When each cluster service was killed that nobody has missed yet.
     killed: BTreeMap<NodeId, Timestamp>,
     /// When a call of a resource last timed out on each node.
@@ -88,7 +88,7 @@ impl Doubts {
         if all.len() == ACTED_MAX {
             all.drain(..ACTED_MAX / 2);
         }
-        all.push(Acted { at, took });
+        all.push(DoubtEffect { at, took });
     }
 }
 

@@ -45,7 +45,7 @@ pub enum WorldEvent {
 
 /// The content of a log entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum What {
+pub enum EntryKind {
     /// A notice that a node logged.
     Notice(NodeId, Notice),
     /// An event that the lab logged.
@@ -58,7 +58,7 @@ pub struct Entry {
     /// The lab time of the entry.
     pub at: Timestamp,
     /// A notice of a node, or an event of the lab.
-    pub what: What,
+    pub what: EntryKind,
 }
 
 impl Entry {
@@ -66,7 +66,7 @@ impl Entry {
     /// a diagnostic, or a notice that only checkers read.
     #[must_use]
     pub fn is_routine(&self) -> bool {
-        let What::Notice(_, notice) = &self.what else {
+        let EntryKind::Notice(_, notice) = &self.what else {
             return false;
         };
         match notice {
@@ -122,12 +122,12 @@ impl Log {
 
     /// Appends a node's notice.
     pub fn notice(&mut self, at: Timestamp, node: NodeId, notice: Notice) {
-        self.add(at, What::Notice(node, notice));
+        self.add(at, EntryKind::Notice(node, notice));
     }
 
     /// Appends an event of the lab.
     pub fn world(&mut self, at: Timestamp, event: WorldEvent) {
-        self.add(at, What::World(event));
+        self.add(at, EntryKind::World(event));
     }
 
     /// Returns all entries, oldest first.
@@ -166,8 +166,8 @@ impl Log {
             .iter()
             .skip(from)
             .filter_map(|entry| match &entry.what {
-                What::Notice(node, notice) => Some((entry.at, *node, notice)),
-                What::World(_) => None,
+                EntryKind::Notice(node, notice) => Some((entry.at, *node, notice)),
+                EntryKind::World(_) => None,
             })
     }
 
@@ -191,8 +191,8 @@ impl Log {
         self.failovers = failovers;
     }
 
-    fn add(&mut self, at: Timestamp, what: What) {
-        if let What::Notice(_, notice) = &what
+    fn add(&mut self, at: Timestamp, what: EntryKind) {
+        if let EntryKind::Notice(_, notice) = &what
             && let Notice::GroupMoved { group, to, .. } = *notice
         {
             let last = self.failovers.get(&group).map(|(owner, _)| *owner);
@@ -216,7 +216,8 @@ pub fn moves<'e>(
     let mut owners: BTreeMap<GroupId, NodeId> = BTreeMap::new();
     let entries = entries.into_iter().enumerate();
     entries.filter_map(move |(place, entry)| {
-        let What::Notice(_, notice @ Notice::GroupMoved { group, to, .. }) = &entry.what else {
+        let EntryKind::Notice(_, notice @ Notice::GroupMoved { group, to, .. }) = &entry.what
+        else {
             return None;
         };
         let (from, cause) = new_move(notice, owners.insert(*group, *to))?;
@@ -242,8 +243,8 @@ fn active_faults<'e>(entries: impl IntoIterator<Item = &'e Entry>) -> Vec<(Fault
     let mut active = Vec::new();
     for entry in entries {
         match &entry.what {
-            What::World(WorldEvent::Fault(id, _)) => active.push((*id, entry)),
-            What::World(WorldEvent::Healed(id)) => active.retain(|(it, _)| it != id),
+            EntryKind::World(WorldEvent::Fault(id, _)) => active.push((*id, entry)),
+            EntryKind::World(WorldEvent::Healed(id)) => active.retain(|(it, _)| it != id),
             _ => {}
         }
     }

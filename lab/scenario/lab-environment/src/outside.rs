@@ -18,10 +18,10 @@ use top::rcm::ResourceParameters;
 use top::restype::{Check, Runner};
 
 use crate::flags::ShareFlags;
-use crate::names::{Asker, Clocks, Names, Outcome};
+use crate::names::{Clocks, Names, Outcome, Requester};
 use crate::net::{Networks, Station};
 use crate::products::Products;
-pub use thing::Thing;
+pub use thing::ExposedObject;
 
 /// A resource's start or stop on a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,12 +37,12 @@ pub struct RunChange {
 /// The externally visible state of all resources.
 #[derive(Clone, Debug)]
 pub struct Outside {
-    served: BTreeMap<Thing, NodeSet>,
+    served: BTreeMap<ExposedObject, NodeSet>,
     /// The things that more than one node serves, according to `served`.
-    shared: SharedMap<Thing, NodeSet>,
+    shared: SharedMap<ExposedObject, NodeSet>,
     /// The machines' own addresses, each with the machine's id on the networks and, for a member of
     /// the cluster, its node id.
-    machines: BTreeMap<Thing, (Station, Option<NodeId>)>,
+    machines: BTreeMap<ExposedObject, (Station, Option<NodeId>)>,
     /// The ARP caches: for each machine and address, the node that announced it last.
     neighbours: BTreeMap<(Station, String), NodeId>,
     /// The lab's Active Directory and DNS, in which names are registered; records stay when their
@@ -52,9 +52,9 @@ pub struct Outside {
     /// parameters as last published.
     following: BTreeMap<(NodeId, ResourceId), ResourceParameters>,
     /// The share that each resource has served last.
-    shares: BTreeMap<ResourceId, Thing>,
+    shares: BTreeMap<ResourceId, ExposedObject>,
     /// The flags of shares that are served.
-    flags: BTreeMap<Thing, u32>,
+    flags: BTreeMap<ExposedObject, u32>,
     /// The results of directory operations that the resource hosts of network names have not yet
     /// reported to the cluster service.
     reports: BTreeMap<ResourceId, Outcome>,
@@ -95,7 +95,7 @@ impl Outside {
 
     /// Returns the nodes that serve a thing.
     #[must_use]
-    pub fn served(&self, thing: &Thing) -> NodeSet {
+    pub fn served(&self, thing: &ExposedObject) -> NodeSet {
         self.served.get(thing).copied().unwrap_or_default()
     }
 
@@ -134,7 +134,7 @@ impl Outside {
         let others = plan.others.iter().map(|machine| (machine, None));
         for ((machine, member), station) in members.chain(others).zip(0..) {
             for (network, address) in &machine.adapters {
-                let address = Thing::Address(*network, address.to_string());
+                let address = ExposedObject::Address(*network, address.to_string());
                 self.machines.insert(address, (Station(station), member));
             }
         }
@@ -243,7 +243,7 @@ impl Outside {
         parameters: &ResourceParameters,
         networks: &Networks,
         clocks: Clocks,
-    ) -> Asker {
+    ) -> Requester {
         let served = |address: &&String| self.has_address(node, address);
         let address = match parameters {
             ResourceParameters::NetworkName { addresses, .. } => addresses
@@ -252,7 +252,7 @@ impl Outside {
                 .find_map(|it| it.parse::<Ipv4Addr>().ok()),
             _ => None,
         };
-        Asker {
+        Requester {
             resource,
             address,
             reaches: self.names.reached(node.into(), networks),
@@ -262,12 +262,12 @@ impl Outside {
 
     /// Returns the things that more than one node serves.
     #[must_use]
-    pub fn shared(&self) -> &SharedMap<Thing, NodeSet> {
+    pub fn shared(&self) -> &SharedMap<ExposedObject, NodeSet> {
         &self.shared
     }
 
     /// Changes the nodes that serve a thing.
-    fn set_served(&mut self, thing: Thing, change: impl FnOnce(NodeSet) -> NodeSet) {
+    fn set_served(&mut self, thing: ExposedObject, change: impl FnOnce(NodeSet) -> NodeSet) {
         let nodes = change(self.served(&thing));
         match nodes.len() {
             0 | 1 => self.shared.remove(&thing),
@@ -290,11 +290,11 @@ impl Outside {
         awake: NodeSet,
         clocks: Clocks,
     ) -> Result<(), u32> {
-        let Some(thing) = Thing::of(resource, parameters) else {
+        let Some(thing) = ExposedObject::of(resource, parameters) else {
             return Ok(());
         };
         self.products.admit(node, resource, clocks.mono)?;
-        if let Thing::Address(network, address) = &thing {
+        if let ExposedObject::Address(network, address) = &thing {
             self.check_address(node, *network, &thing, networks, awake)?;
             self.announce(node, *network, address, networks, awake);
         }
@@ -329,8 +329,8 @@ impl Outside {
                 self.release(other, resource, parameters);
             }
         }
-        if let Some(thing) = Thing::of(resource, parameters) {
-            if let Thing::Share(..) = thing {
+        if let Some(thing) = ExposedObject::of(resource, parameters) {
+            if let ExposedObject::Share(..) = thing {
                 self.shares.insert(resource, thing.clone());
                 self.flags.insert(thing.clone(), 0);
             }
@@ -356,7 +356,7 @@ impl Outside {
 
     /// Marks a resource as stopped on a node.
     pub fn release(&mut self, node: NodeId, resource: ResourceId, parameters: &ResourceParameters) {
-        if let Some(thing) = Thing::of(resource, parameters) {
+        if let Some(thing) = ExposedObject::of(resource, parameters) {
             self.set_served(thing, |nodes| nodes.without(node));
         }
         self.names.forget(resource);
@@ -370,7 +370,9 @@ impl Outside {
         let here = self.running().filter(|(_, nodes)| nodes.contains(node));
         let here: Vec<ResourceId> = here.map(|(resource, _)| resource).collect();
         for resource in here {
-            self.set_served(Thing::Program(resource), |nodes| nodes.without(node));
+            self.set_served(ExposedObject::Program(resource), |nodes| {
+                nodes.without(node)
+            });
             self.set_running(node, resource, false);
         }
     }
@@ -383,7 +385,7 @@ impl Outside {
         let program = parameters.hosted().filter(|_| is_program);
         let flags = program.and_then(|it| ShareFlags::of_command(it.command_line()?));
         flags.is_none_or(|flags| {
-            let share = Thing::Share(flags.server, flags.share);
+            let share = ExposedObject::Share(flags.server, flags.share);
             let is_served = !self.served(&share).is_empty();
             if is_served {
                 self.flags.insert(share, flags.flags);
@@ -416,15 +418,17 @@ impl Outside {
         parameters: &ResourceParameters,
         networks: &Networks,
     ) -> bool {
-        let Some(thing) = Thing::of(resource, parameters) else {
+        let Some(thing) = ExposedObject::of(resource, parameters) else {
             return true;
         };
         let served = self.served(&thing).contains(node);
         match &thing {
             // Duplicates are detected only at Online. The health check queries only the local
             // stack.
-            Thing::Address(network, _) => served && networks.is_linked(node.into(), *network),
-            Thing::Name(name) => served && self.names.is_kept(resource, name),
+            ExposedObject::Address(network, _) => {
+                served && networks.is_linked(node.into(), *network)
+            }
+            ExposedObject::Name(name) => served && self.names.is_kept(resource, name),
             _ => served && !self.products.is_failing(node, resource),
         }
     }
@@ -452,7 +456,7 @@ impl Outside {
 
     fn has_address(&self, node: NodeId, address: &str) -> bool {
         let networks = (0..=u8::MAX).take(NETWORKS_MAX).map(NetworkId);
-        let mut things = networks.map(|it| Thing::Address(it, address.to_owned()));
+        let mut things = networks.map(|it| ExposedObject::Address(it, address.to_owned()));
         things.any(|it| self.served(&it).contains(node))
     }
 

@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use admin_api::{TicketGrade, TicketInfo};
 use base::Timestamp;
-use lab_backend::log::{What, WorldEvent};
+use lab_backend::log::{EntryKind, WorldEvent};
 use lab_backend::words::fault_text;
 use lab_file::model::{Step, Ticket};
 use lab_report::report;
@@ -251,7 +251,7 @@ fn circumstances(copy: &Session, known: usize) -> String {
     let world = copy.world();
     let mut entries = world.log.entries().iter().skip(known).rev();
     let fault = entries.find_map(|it| match &it.what {
-        What::World(WorldEvent::Fault(_, fault)) => Some(fault_text(fault, &world.plan.names)),
+        EntryKind::World(WorldEvent::Fault(_, fault)) => Some(fault_text(fault, &world.plan.names)),
         _ => None,
     });
     let quorum = match copy.observer().quorate().is_empty() {

@@ -36,7 +36,7 @@ use failovers::Failovers;
 use files::Writer;
 use findings::Findings;
 use lab_backend::backend::{Backend, Client, Look};
-use lab_backend::log::{What, WorldEvent};
+use lab_backend::log::{EntryKind, WorldEvent};
 use lab_backend::observation::Observer;
 use lab_environment::net::Station;
 use lab_file::model::{Workload, WorkloadKind};
@@ -211,7 +211,8 @@ impl Record {
             return;
         };
         let mut news = entries.iter().skip(from);
-        let fault = news.find(|entry| matches!(entry.what, What::World(WorldEvent::Fault(..))));
+        let fault =
+            news.find(|entry| matches!(entry.what, EntryKind::World(WorldEvent::Fault(..))));
         self.silent_since = fault.map(|entry| entry.at);
         self.online_from = Some(entries.len());
     }

@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use base::{GroupId, NodeId, Notice, ProductEvent, ResourceState, Timestamp};
-use lab_backend::log::{Entry, Log, What, WorldEvent};
+use lab_backend::log::{Entry, EntryKind, Log, WorldEvent};
 use lab_plan::Plan;
 
 /// Returns how much of an outage of a role was spent in the boot of the node that took the role,
@@ -37,8 +37,8 @@ impl Starts {
     ) -> Duration {
         for entry in log.unread(&mut self.read) {
             let role = match &entry.what {
-                What::World(WorldEvent::PowerOn(_)) => None,
-                What::Notice(
+                EntryKind::World(WorldEvent::PowerOn(_)) => None,
+                EntryKind::Notice(
                     _,
                     Notice::ResourceState { resource, .. } | Notice::OfProduct { resource, .. },
                 ) if let Some(settings) = plan.model.resources.get(resource) => {
@@ -84,7 +84,7 @@ pub fn among<'e>(
             .filter(|it| role.is_none_or(|role| it.group == role))
     };
     for entry in entries.into_iter().take_while(|it| it.at <= outage.end) {
-        if let What::Notice(_, Notice::ResourceState { resource, to, .. }) = &entry.what {
+        if let EntryKind::Notice(_, Notice::ResourceState { resource, to, .. }) = &entry.what {
             let began = match to {
                 ResourceState::OnlinePending => starting.insert(*resource, entry.at),
                 _ => starting.remove(resource),
@@ -96,15 +96,15 @@ pub fn among<'e>(
         }
         let boot = |at: Timestamp| (at, entry.at.min(at + times.boot));
         let took = match &entry.what {
-            What::World(WorldEvent::PowerOn(node)) => {
+            EntryKind::World(WorldEvent::PowerOn(node)) => {
                 boots.insert(*node, entry.at);
                 continue;
             }
-            What::Notice(node, Notice::Joined { .. }) if role.is_none() => {
+            EntryKind::Notice(node, Notice::Joined { .. }) if role.is_none() => {
                 periods.extend(boots.remove(node).map(boot));
                 continue;
             }
-            What::Notice(
+            EntryKind::Notice(
                 node,
                 Notice::ResourceState {
                     resource,
@@ -115,7 +115,9 @@ pub fn among<'e>(
                 periods.extend(boots.remove(node).map(boot));
                 times.online(it.kind())
             }
-            What::Notice(_, Notice::OfProduct { resource, event }) if own(resource).is_some() => {
+            EntryKind::Notice(_, Notice::OfProduct { resource, event })
+                if own(resource).is_some() =>
+            {
                 let memory = plan.memory.get(resource).copied();
                 match event {
                     ProductEvent::GuestSaved => times.save(memory),

@@ -15,7 +15,7 @@ mod subject;
 use std::collections::BTreeMap;
 
 use base::{DiskId, GroupId, HostId, NetworkId, NodeId, Notice, ResourceId, Timestamp, WallTime};
-use lab_backend::log::{Entry, What, WorldEvent};
+use lab_backend::log::{Entry, EntryKind, WorldEvent};
 use lab_plan::Plan;
 use phrases::{Phrases, SERVICE_TERMINATED};
 use sections::sections;
@@ -45,12 +45,14 @@ pub fn of_all(plan: &Plan, entries: &[Entry], start: WallTime) -> Vec<(String, S
         let mut log = NodeLog::new(plan, start, node);
         for entry in entries {
             match &entry.what {
-                What::Notice(by, notice) if *by == node => log.add(entry.at, notice),
-                What::World(WorldEvent::ServiceKilled(on)) if *on == node => {
+                EntryKind::Notice(by, notice) if *by == node => log.add(entry.at, notice),
+                EntryKind::World(WorldEvent::ServiceKilled(on)) if *on == node => {
                     log.add_termination(entry.at);
                 }
-                What::World(WorldEvent::StopAsked(on)) if *on == node => log.add_stop(entry.at),
-                What::Notice(..) | What::World(_) => {}
+                EntryKind::World(WorldEvent::StopAsked(on)) if *on == node => {
+                    log.add_stop(entry.at)
+                }
+                EntryKind::Notice(..) | EntryKind::World(_) => {}
             }
         }
         (plan.names.of_node(node), log.text)

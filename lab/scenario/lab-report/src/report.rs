@@ -22,7 +22,7 @@ use serde::{Deserialize, Serialize};
 
 pub use closing::{DoubtSeen, LimitKind, MeasuredLimit};
 pub use exempted::Exempted;
-pub use findings::Finding;
+pub use findings::LateStop;
 pub use run_log::RunLog;
 pub use settings::{Setting, Settings};
 pub use step::{Answered, Ended, Step, StepType};
@@ -342,7 +342,7 @@ pub struct RunReport {
     pub exempted_overlaps: Vec<Exempted>,
     /// Periods in which several nodes owned one resource or address as a consequence of the
     /// cluster's settings, in the order in which they began.
-    pub findings: Vec<Finding>,
+    pub findings: Vec<LateStop>,
     /// The limits on times, each with what was measured.
     pub limits: Vec<MeasuredLimit>,
     /// The rules without a source that could have changed the verdict.

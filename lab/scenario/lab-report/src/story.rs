@@ -17,7 +17,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{NodeId, Notice, Timestamp};
-use lab_backend::log::{Entry, What, WorldEvent};
+use lab_backend::log::{Entry, EntryKind, WorldEvent};
 use lab_backend::words::{command_text, fault_text, stations_text};
 use lab_environment::Fault;
 use lab_environment::net::{Rule, Stations};
@@ -89,15 +89,15 @@ impl Story {
     pub fn tell(&mut self, entry: &Entry, plan: &Plan) -> Option<Sentence> {
         self.nodes.note(entry);
         let (topic, (say, why)) = match &entry.what {
-            What::World(event) => self.of_world(entry.at, event, plan)?,
-            What::Notice(node, notice) => self.of_node(entry.at, *node, notice, plan)?,
+            EntryKind::World(event) => self.of_world(entry.at, event, plan)?,
+            EntryKind::Notice(node, notice) => self.of_node(entry.at, *node, notice, plan)?,
         };
         let news = match &entry.what {
             // Only the first node that detects a lost peer gets a sentence.
-            What::Notice(_, Notice::PeerLost { peer, .. }) => format!("lost {peer}"),
+            EntryKind::Notice(_, Notice::PeerLost { peer, .. }) => format!("lost {peer}"),
             _ => say.clone(),
         };
-        if matches!(entry.what, What::World(WorldEvent::Asked(..)))
+        if matches!(entry.what, EntryKind::World(WorldEvent::Asked(..)))
             && !self.told.contains_key(&news)
         {
             // This is a new command, after which an administrator may repeat an earlier command.

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use base::{DiskId, GroupId, NodeId, ResourceId, ResourceState, StartMode, Timestamp};
 use lab_backend::backend::{self, FaultCommand};
-use lab_backend::log::{What, WorldEvent};
+use lab_backend::log::{EntryKind, WorldEvent};
 use lab_backend::observation::{NodeSeen, Observation};
 use lab_backend::{Backend, faults, lookup, machines};
 use lab_environment::{Fault, RunState};
@@ -26,7 +26,7 @@ const POLL_INTERVAL: Duration = Duration::from_secs(2);
 pub fn heal_machine(world: &mut dyn Backend, node: NodeId) {
     let active = world.log.active_faults().into_iter();
     let of_machine = active.filter_map(|(id, entry)| match entry.what {
-        What::World(WorldEvent::Fault(_, Fault::Machine(of, _))) if of == node => Some(id),
+        EntryKind::World(WorldEvent::Fault(_, Fault::Machine(of, _))) if of == node => Some(id),
         _ => None,
     });
     for id in of_machine.collect::<Vec<_>>() {

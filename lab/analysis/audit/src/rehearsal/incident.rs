@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use import::some_of;
+use base::some_of;
 
 use crate::DownObject;
 

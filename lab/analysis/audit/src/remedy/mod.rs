@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use admin_api::snapshot::NodeInfo;
 use admin_api::{Properties, Snapshot, Value};
-use import::some_of;
+use base::some_of;
 
 use crate::baseline::Baseline;
 use crate::step;

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use admin_api::snapshot::ResourceInfo;
-use base::restype::PROBE_PORT;
 use base::restype::ResourceKind;
-use import::{MissingSwitch, kind_of, some_of};
+use base::{restype::PROBE_PORT, some_of};
+use import::{MissingSwitch, kind_of};
 use lab_file::edit::quote;
 
 use super::{Change, Command, Remedy, Search, for_roles, string};

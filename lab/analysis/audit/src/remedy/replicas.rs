@@ -3,7 +3,8 @@
 
 use admin_api::ReplicaState;
 use admin_api::snapshot::{ReplicaInfo, ResourceInfo};
-use import::{kind_of, server_of, some_of};
+use base::some_of;
+use import::{kind_of, server_of};
 use lab_file::edit::quote;
 
 use super::{Change, Remedy, Search, for_roles, string};

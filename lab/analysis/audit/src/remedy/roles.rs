@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use admin_api::snapshot::{ResourceInfo, machine_name};
 use admin_api::{Kind, Snapshot};
-use import::{kind_of, some_of};
+use base::some_of;
+use import::kind_of;
 use lab_file::model::Selector;
 
 use super::{Change, Remedy, Search, for_roles, is, remedy, string};

@@ -14,7 +14,7 @@ use lab_backend::{Backend, Stop};
 use lab_file::model::{Claim, ClusterState, Mode, Selector, Timing};
 use lab_file::write;
 use lab_report::assumed::Starts;
-use lab_report::report::Finding as Overlap;
+use lab_report::report::LateStop as Overlap;
 use lab_report::summary::longest_wait;
 use lab_session::Rest;
 use lab_session::session::Unfit::{NoPower, NobodyToAsk, UpAlready};

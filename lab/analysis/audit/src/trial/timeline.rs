@@ -3,8 +3,7 @@
 
 use std::time::Duration;
 
-use base::{GroupId, NodeId, NodeSet};
-use import::some_of;
+use base::{GroupId, NodeId, NodeSet, some_of};
 
 /// The maximum number of events. A role that keeps failing would add events until the trial ends.
 const EVENTS_MAX: usize = 4_000;

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use admin_api::{Event, EventLevel, LoggedEvent, Response};
 use base::{HaltReason, NodeId, Timestamp, WallTime};
-use lab_backend::log::{What, WorldEvent};
+use lab_backend::log::{EntryKind, WorldEvent};
 use lab_backend::{Backend, words};
 use lab_report::cluster_log;
 use top::eventlog::level;
@@ -49,7 +49,7 @@ pub(super) fn events(
         .iter()
         .filter(|_| system)
         .filter_map(|entry| {
-            let What::World(event) = &entry.what else {
+            let EntryKind::World(event) = &entry.what else {
                 return None;
             };
             let (by, provider, id, level, text) = system_event(event)?;

@@ -11,7 +11,7 @@ use admin_server::regroup::should_wait_for_regroup;
 use base::{NodeId, Notice, ResourceState, Timestamp, code};
 use bottom::share::ShareOutcome;
 use lab_backend::checkers::Change;
-use lab_backend::log::What;
+use lab_backend::log::EntryKind;
 use lab_backend::{Backend, Stop, faults, io_hold, machines, update_products, words};
 use lab_environment::share::SHARE_TIMEOUT;
 use lab_plan::Plan;
@@ -308,7 +308,7 @@ impl Live {
             let _node = tracing::info_span!("node", name = self.plan.names.of_node(node)).entered();
             tracing::info!("{}", event.text);
         }
-        if matches!(entry.what, What::Notice(..)) {
+        if matches!(entry.what, EntryKind::Notice(..)) {
             let log = self.folder().log(&self.machines.servers[node.index()].name);
             part_logs::append_at(&log, event.at, &event.text);
         }

@@ -13,7 +13,7 @@ use std::time::Duration;
 use std::{io, thread};
 
 use base::{NetworkId, NodeId, NodeSet};
-use lab_environment::net::{Arrival, Load, Networks, Station, Stations, Way};
+use lab_environment::net::{Arrival, Delivery, Load, Networks, Station, Stations};
 use lab_plan::Plan;
 use nic::STORAGE_NETWORK;
 use nic::router::{Routed, Routers};
@@ -330,7 +330,9 @@ impl Carrier {
         let to = switch.receivers(from, network, &frame);
         let arrivals = if network == STORAGE_NETWORK {
             let others = to.iter().filter(|it| *it != from);
-            others.map(|it| (it, Way::clean(Duration::ZERO))).collect()
+            others
+                .map(|it| (it, Delivery::clean(Duration::ZERO)))
+                .collect()
         } else {
             switch.networks.switch(network, from, to, load)
         };
@@ -341,7 +343,7 @@ impl Carrier {
     fn answer(&self, switch: &Switch, to: Station, network: NetworkId, frame: Vec<u8>) {
         if switch.networks.is_linked(to, network) {
             switch.record(network, &frame);
-            let way = Way::clean(Duration::ZERO);
+            let way = Delivery::clean(Duration::ZERO);
             self.put_frame(switch, network, frame, vec![(to, way)]);
         }
     }
@@ -351,7 +353,7 @@ impl Carrier {
         switch: &Switch,
         network: NetworkId,
         frame: Vec<u8>,
-        arrivals: Vec<(Station, Way)>,
+        arrivals: Vec<(Station, Delivery)>,
     ) {
         let message = |frame| frames::encode(&FromFabric::Ethernet { network, frame }).into();
         let intact: Arc<[u8]> = message(frame.clone());

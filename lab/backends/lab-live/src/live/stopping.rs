@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use admin_server::access;
 use base::restype::Runner;
 use base::{EntryName, Notice, ResourceState};
-use lab_backend::log::{Entry, What};
+use lab_backend::log::{Entry, EntryKind};
 use lab_backend::{Backend, CORE_GROUP, machines};
 use lab_plan::Plan;
 use rhs::outside::FromLab;
@@ -188,7 +188,7 @@ impl Live {
 /// Describes the end of a program whose Offline has timed out, if the entry is about that.
 fn killed_program(entry: &Entry, plan: &Plan) -> Option<String> {
     match &entry.what {
-        What::Notice(
+        EntryKind::Notice(
             _,
             Notice::PendingTimedOut {
                 resource,

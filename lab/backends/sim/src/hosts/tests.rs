@@ -2,7 +2,7 @@ use base::{Generation, NetworkId, NodeSet, Timestamp};
 use lab_environment::FaultId;
 use lab_environment::names::{DirectoryFault, Names, REGISTRATION_INTERVAL};
 use lab_environment::net::{Rule, Segment};
-use lab_environment::outside::Thing;
+use lab_environment::outside::ExposedObject;
 use top::rcm::ResourceParameters;
 use top::restype::{Checks, NameEvent, NameReport, NameSettings};
 
@@ -145,7 +145,7 @@ fn an_address_is_pending_for_a_while_and_then_held_by_the_node() {
     let mut bench = Bench::new();
     let results = bench.online(1, IP, address());
     assert_eq!(results, [EntryResult::Pending, EntryResult::Success]);
-    let thing = Thing::Address(LAN, "10.0.0.9".to_owned());
+    let thing = ExposedObject::Address(LAN, "10.0.0.9".to_owned());
     assert_eq!(bench.outside.served(&thing), NodeSet::one(node(1)));
     assert_eq!(bench.alive(1, IP), (true, true));
     bench.call(1, IP, EntryPoint::Offline);

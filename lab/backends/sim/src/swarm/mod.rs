@@ -38,7 +38,7 @@ pub use draw::plan;
 pub use exempted::Exemptions;
 pub use phases::{run, run_kept, run_watched};
 pub use races::{Race, RaceOutcome};
-pub use shrink::{Reduced, Trial, reduce};
+pub use shrink::{Reduced, RunFailures, reduce};
 
 /// The parameters of a swarm.
 #[derive(Clone, Debug)]

@@ -15,7 +15,7 @@ const SETS_MAX: usize = 4_000;
 
 /// The result of one run.
 #[derive(Debug, Default)]
-pub struct Trial {
+pub struct RunFailures {
     /// Its failures.
     pub failures: Vec<Failure>,
     /// The numbers of the acts that its report blames.
@@ -41,7 +41,7 @@ pub struct Reduced {
 pub fn reduce<E>(
     all: &[usize],
     repeat: usize,
-    run: impl FnMut(&[usize]) -> Result<Trial, E>,
+    run: impl FnMut(&[usize]) -> Result<RunFailures, E>,
 ) -> Result<Option<Reduced>, E> {
     let mut search = Search {
         run,
@@ -118,7 +118,7 @@ struct Search<R> {
     suspects: Vec<usize>,
 }
 
-impl<E, R: FnMut(&[usize]) -> Result<Trial, E>> Search<R> {
+impl<E, R: FnMut(&[usize]) -> Result<RunFailures, E>> Search<R> {
     fn fails(&mut self, acts: &[usize]) -> Result<bool, E> {
         while matches!(self.counts(acts), (0, runs) if runs < self.repeat)
             && self.tried.len() < SETS_MAX
@@ -133,7 +133,7 @@ impl<E, R: FnMut(&[usize]) -> Result<Trial, E>> Search<R> {
     }
 
     fn run_once(&mut self, acts: &[usize]) -> Result<(), E> {
-        let Trial { failures, suspects } = (self.run)(acts)?;
+        let RunFailures { failures, suspects } = (self.run)(acts)?;
         let rule = |it: &Failure| (it.kind, it.invariant.clone(), it.clause.clone());
         let wanted = self.failure.as_ref().map(rule);
         let is_wanted = |it: &Failure| wanted.as_ref().is_none_or(|wanted| *wanted == rule(it));
@@ -156,7 +156,7 @@ mod tests {
 
     const ALL: [usize; 6] = [1, 2, 3, 4, 5, 6];
 
-    fn trial(fails: bool, rule: &str, suspects: &[usize]) -> Result<Trial, ()> {
+    fn trial(fails: bool, rule: &str, suspects: &[usize]) -> Result<RunFailures, ()> {
         let failure = Failure {
             kind: FailureKind::Safety,
             invariant: Some(rule.to_owned()),
@@ -164,7 +164,7 @@ mod tests {
             at: Millis(0.0),
             what: String::new(),
         };
-        Ok(Trial {
+        Ok(RunFailures {
             failures: fails.then_some(failure).into_iter().collect(),
             suspects: suspects.to_vec(),
         })

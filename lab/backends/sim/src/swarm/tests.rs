@@ -85,7 +85,7 @@ fn every_template_gives_valid_steps_and_every_operation_has_one() {
 fn a_saved_seed_is_a_lab_in_which_the_nodes_do_the_same() {
     let notices = |world: &crate::World| -> Vec<String> {
         let all = world.log.entries().iter();
-        let own = all.filter(|it| matches!(it.what, lab_backend::log::What::Notice(..)));
+        let own = all.filter(|it| matches!(it.what, lab_backend::log::EntryKind::Notice(..)));
         own.map(|it| format!("{:?} {:?}", it.at, it.what)).collect()
     };
     for seed in 1..=12 {

@@ -277,7 +277,10 @@ fn a_reboot_stops_the_service_in_order_and_starts_it_in_a_new_incarnation() {
     world.run_to(seconds(6));
     let ended = |entry: &lab_backend::log::Entry| {
         entry.what
-            == lab_backend::log::What::World(WorldEvent::ServiceEnded(node(3), HaltReason::Stopped))
+            == lab_backend::log::EntryKind::World(WorldEvent::ServiceEnded(
+                node(3),
+                HaltReason::Stopped,
+            ))
     };
     assert!(world.log.entries().iter().any(ended));
     world.run_to(seconds(10) + world.plan.times.boot);

@@ -62,7 +62,7 @@ impl PlanFlags {
                 .ok_or_else(|| {
                     Refusal::of(format!(
                         "there is no running role {name}, but {}",
-                        import::some_of(&Vec::from_iter(
+                        base::some_of(&Vec::from_iter(
                             running().map(|it| model.real_name(it).to_owned())
                         ))
                     ))

@@ -106,7 +106,7 @@ fn nodes_of(name: &ClusterName, contact: &mut Contact) -> anyhow::Result<Option<
             &format!(
                 "its service does not answer, so the logs are those of {}; for other nodes, \
                  name one with --cluster or all in a subject file",
-                import::some_of(&names)
+                base::some_of(&names)
             ),
         );
         Ok(Some(found))
@@ -142,7 +142,7 @@ fn read_path(path: &Path, reader: &mut Reader, progress: Progress<'_>) -> io::Re
         let names = Vec::from_iter(skipped.iter().map(|it| it.display().to_string()));
         if !names.is_empty() {
             let why = format!("{reason}; name it to have it read");
-            reader.skip(&import::some_of(&names), &why);
+            reader.skip(&base::some_of(&names), &why);
         }
     }
     Ok(())

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use lab_file::model::Lab;
 use lab_report::report::{RunReport, Verdict};
-use sim::swarm::{Reduced, Trial, reduce};
+use sim::swarm::{Reduced, RunFailures, reduce};
 
 use crate::arguments::backend::Backend;
 use crate::run;
@@ -33,7 +33,7 @@ pub(super) fn shrink(
         output::error_text(&format!(
             "run {runs}, faults {faults:?} of {count}: {verdict}\n"
         ));
-        anyhow::Ok(Trial {
+        anyhow::Ok(RunFailures {
             failures: failures(&report),
             suspects: suspects(&report),
         })

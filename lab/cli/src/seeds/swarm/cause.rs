@@ -4,7 +4,7 @@ use std::convert::Infallible;
 use std::fmt::Write;
 use std::path::Path;
 
-use sim::swarm::{Failure, SwarmPlan, Trial, reduce, run_caught};
+use sim::swarm::{Failure, RunFailures, SwarmPlan, reduce, run_caught};
 
 /// The most runs that are spent on leaving out faults; `shrink` goes further.
 const RUNS_MAX: usize = 60;
@@ -45,7 +45,7 @@ fn needed(plan: &SwarmPlan, failure: &Failure) -> Vec<usize> {
     let Ok(reduced) = reduce::<Infallible>(&before, 1, |acts| {
         runs += 1;
         let outcome = (runs <= RUNS_MAX).then(|| run_caught(&plan.only(acts)));
-        Ok(Trial {
+        Ok(RunFailures {
             failures: Vec::from_iter(outcome.and_then(|it| it.failure)),
             suspects: Vec::new(),
         })

@@ -12,7 +12,7 @@ use serde::Serialize;
 use super::exit;
 use crate::terminal::exit::Exit;
 use crate::terminal::format::{Format, VerdictFormat};
-use crate::terminal::github::{self, Finding, Level};
+use crate::terminal::github::{self, Annotation, Level};
 use crate::terminal::output;
 use crate::terminal::progress::status_line;
 
@@ -158,29 +158,29 @@ fn annotate(style: Style, report: &Report) -> anyhow::Result<()> {
             Verdict::Passed | Verdict::NotApplicable => return None,
         };
         let mark = if row.flaky { " (flaky)" } else { "" };
-        Some(Finding {
+        Some(Annotation {
             level,
             place: None,
             title: row.name() + mark,
             message: row.why.clone().unwrap_or_else(|| row.title.clone()),
         })
     };
-    let mut findings: Vec<Finding> = report.cases.iter().filter_map(finding).collect();
+    let mut findings: Vec<Annotation> = report.cases.iter().filter_map(finding).collect();
     for row in &report.cases {
-        findings.extend(row.known_words().map(|(kind, reason)| Finding {
+        findings.extend(row.known_words().map(|(kind, reason)| Annotation {
             level: Level::Warning,
             place: None,
             title: format!("{kind}: {}", row.name()),
             message: reason.to_owned(),
         }));
-        findings.extend(row.differences.iter().map(|message| Finding {
+        findings.extend(row.differences.iter().map(|message| Annotation {
             level: Level::Warning,
             place: None,
             title: format!("{} differs", row.case),
             message: message.clone(),
         }));
     }
-    findings.extend(report.unchecked_line().map(|message| Finding {
+    findings.extend(report.unchecked_line().map(|message| Annotation {
         level: Level::Warning,
         place: None,
         title: "invariants not checked".to_owned(),

@@ -1,7 +1,7 @@
 //! No address answers from two machines (ADDR-1). The exemptions are those of [`Exclusive`].
 
 use base::NodeSet;
-use lab_environment::outside::Thing;
+use lab_environment::outside::ExposedObject;
 
 use super::exclusive::{Exclusive, Shared};
 use super::{Change, Checker, Exemptions, Scene};
@@ -9,7 +9,7 @@ use super::{Change, Checker, Exemptions, Scene};
 /// Checks the invariant `address-unique`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct AddressUnique {
-    exclusive: Exclusive<Thing>,
+    exclusive: Exclusive<ExposedObject>,
 }
 
 impl Checker for AddressUnique {
@@ -22,8 +22,8 @@ impl Checker for AddressUnique {
     }
 
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
-        let describe = |thing: &Thing, &nodes: &NodeSet| {
-            let Thing::Address(network, address) = thing else {
+        let describe = |thing: &ExposedObject, &nodes: &NodeSet| {
+            let ExposedObject::Address(network, address) = thing else {
                 return None;
             };
             let (network, from) = (scene.plan.names.of_network(*network), scene.nodes(nodes));

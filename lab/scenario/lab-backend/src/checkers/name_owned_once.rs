@@ -1,7 +1,7 @@
 //! No network name is served by two machines (NAME-1). The exemptions are those of [`Exclusive`].
 
 use base::NodeSet;
-use lab_environment::outside::Thing;
+use lab_environment::outside::ExposedObject;
 
 use super::exclusive::{Exclusive, Shared};
 use super::{Change, Checker, Exemptions, Scene};
@@ -9,7 +9,7 @@ use super::{Change, Checker, Exemptions, Scene};
 /// Checks the invariant `name-owned-once`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct NameOwnedOnce {
-    exclusive: Exclusive<Thing>,
+    exclusive: Exclusive<ExposedObject>,
 }
 
 impl Checker for NameOwnedOnce {
@@ -22,8 +22,8 @@ impl Checker for NameOwnedOnce {
     }
 
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
-        let describe = |thing: &Thing, &nodes: &NodeSet| {
-            let (Thing::Name(name) | Thing::Server(name)) = thing else {
+        let describe = |thing: &ExposedObject, &nodes: &NodeSet| {
+            let (ExposedObject::Name(name) | ExposedObject::Server(name)) = thing else {
                 return None;
             };
             Some(Shared::new(

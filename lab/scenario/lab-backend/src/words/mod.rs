@@ -8,7 +8,7 @@ mod status;
 use lab_plan::Names;
 use serde::Serialize;
 
-use crate::log::{Entry, HoldEvent, What, WorldEvent};
+use crate::log::{Entry, EntryKind, HoldEvent, WorldEvent};
 use crate::millis::Millis;
 
 pub use command::command_text;
@@ -29,13 +29,13 @@ pub fn event_level(id: u16) -> Option<String> {
 #[must_use]
 pub fn event(entry: &Entry, names: &Names) -> Event {
     match &entry.what {
-        What::Notice(node, notice) => Event {
+        EntryKind::Notice(node, notice) => Event {
             at: entry.at.into(),
             node: Some(names.of_node(*node)),
             id: notice.event_id(),
             text: notice_text(notice, names),
         },
-        What::World(event) => Event {
+        EntryKind::World(event) => Event {
             at: entry.at.into(),
             node: None,
             id: None,

@@ -11,7 +11,7 @@ use lab_plan::{Names, Plan};
 use top::eventlog::{Naming, notice_text};
 use top::rcm::ResourceParameters;
 
-use crate::log::{Entry, What};
+use crate::log::{Entry, EntryKind};
 
 /// Returns the messages about a resource, oldest first and without duplicates.
 #[must_use]
@@ -19,8 +19,8 @@ pub fn status_messages(entries: &[Entry], plan: &Plan, resource: ResourceId) -> 
     let about = About::new(plan, resource);
     let logged = entries.iter().rev().filter(|it| !it.is_routine());
     let notices = logged.filter_map(|entry| match &entry.what {
-        What::Notice(_, notice) => Some(notice),
-        What::World(_) => None,
+        EntryKind::Notice(_, notice) => Some(notice),
+        EntryKind::World(_) => None,
     });
     let recent = notices.take_while(|it| !begins_online(it, resource));
     let recent = recent.filter(|it| !matches!(it, Notice::ResourceState { .. }));

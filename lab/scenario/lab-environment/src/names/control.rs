@@ -11,7 +11,7 @@ use top::rcm::ResourceParameters;
 use top::restype::{NameReport, NameSettings, RESOURCE_DELETE};
 
 use super::account::{self, LifecycleResult};
-use super::{Asker, Clocks, Names, Outcome};
+use super::{Clocks, Names, Outcome, Requester};
 
 /// Register the records again now.
 pub const REGISTER_DNS_RECORDS: u32 = 0x0100_0172;
@@ -41,7 +41,7 @@ impl Names {
     /// report.
     pub fn control(
         &mut self,
-        asker: &Asker,
+        asker: &Requester,
         parameters: &ResourceParameters,
         code: u32,
         input: &[u8],
@@ -111,7 +111,11 @@ impl Names {
     }
 
     /// Registers an online name in DNS again, after its addresses have changed.
-    pub(crate) fn republish(&mut self, asker: &Asker, parameters: &ResourceParameters) -> Outcome {
+    pub(crate) fn republish(
+        &mut self,
+        asker: &Requester,
+        parameters: &ResourceParameters,
+    ) -> Outcome {
         let mut outcome = Outcome::default();
         if let ResourceParameters::NetworkName {
             name,
@@ -126,7 +130,7 @@ impl Names {
 
     /// Cleans up after a deleted resource: removes its DNS records, and disables or deletes its
     /// computer object. Failures only cause warnings (events 1149 to 1151, 1192, 1197).
-    fn delete(&mut self, asker: &Asker, name: &str, settings: &NameSettings) -> NameReport {
+    fn delete(&mut self, asker: &Requester, name: &str, settings: &NameSettings) -> NameReport {
         let mut report = NameReport::default();
         if self.published.contains_key(&asker.resource) {
             let domain = self.domain.clone();
@@ -151,7 +155,7 @@ impl Names {
 
     fn change_object(
         &mut self,
-        asker: &Asker,
+        asker: &Requester,
         name: &str,
         settings: &NameSettings,
         operation: AccountOperation,

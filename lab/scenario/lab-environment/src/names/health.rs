@@ -12,7 +12,7 @@ use directory::store::object::control;
 use top::rcm::ResourceParameters;
 use top::restype::{NameEvent, NameReport, NameSettings};
 
-use super::{Asker, Names};
+use super::{Names, Requester};
 
 /// The event for a node that reaches no domain controller.
 const NO_CONTROLLER: u16 = 1683;
@@ -25,7 +25,7 @@ const FOREIGN_ADDRESSES: u16 = 1589;
 
 impl Names {
     /// Checks an online name, and returns the findings that the previous check did not have.
-    pub fn examine(&mut self, asker: &Asker, parameters: &ResourceParameters) -> NameReport {
+    pub fn examine(&mut self, asker: &Requester, parameters: &ResourceParameters) -> NameReport {
         let ResourceParameters::NetworkName {
             name,
             addresses,
@@ -47,7 +47,7 @@ impl Names {
 
     fn object_state(
         &mut self,
-        asker: &Asker,
+        asker: &Requester,
         name: &str,
         settings: &NameSettings,
     ) -> Vec<NameEvent> {
@@ -78,7 +78,7 @@ impl Names {
 
     fn foreign_addresses(
         &self,
-        asker: &Asker,
+        asker: &Requester,
         name: &str,
         addresses: &[String],
     ) -> Option<NameEvent> {

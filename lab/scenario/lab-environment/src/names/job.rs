@@ -9,7 +9,7 @@ use directory::computer::Kept;
 use top::rcm::ResourceParameters;
 
 use super::netbios::Owner;
-use super::{Asker, DirectoryFault, Names, Outcome, Services};
+use super::{DirectoryFault, Names, Outcome, Requester, Services};
 
 /// The number of DNS message ids that are reserved for one job.
 const MESSAGE_IDS: u16 = 12;
@@ -34,7 +34,7 @@ pub enum Task {
 #[derive(Debug)]
 pub struct Job {
     names: Names,
-    asker: Asker,
+    asker: Requester,
     parameters: ResourceParameters,
     task: Task,
 }
@@ -89,7 +89,7 @@ impl Names {
     /// Creates a job that reaches the directory through `services`.
     pub(crate) fn job(
         &mut self,
-        asker: Asker,
+        asker: Requester,
         (parameters, task): (ResourceParameters, Task),
         services: Box<dyn Services>,
     ) -> Job {

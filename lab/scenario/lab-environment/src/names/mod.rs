@@ -89,7 +89,7 @@ impl Clocks {
 
 /// The context of a directory request: the network name, and its node's connectivity and clocks.
 #[derive(Clone, Copy, Debug)]
-pub struct Asker {
+pub struct Requester {
     /// The Network Name resource.
     pub resource: ResourceId,
     /// The first of its addresses that the node serves.
@@ -257,7 +257,7 @@ impl Names {
 
     /// Brings a name online in the directory: its computer object, its NetBIOS names and its DNS
     /// records (reference section 8).
-    pub(super) fn online(&mut self, asker: &Asker, parameters: &ResourceParameters) -> Outcome {
+    pub(super) fn online(&mut self, asker: &Requester, parameters: &ResourceParameters) -> Outcome {
         let ResourceParameters::NetworkName {
             name,
             addresses,
@@ -284,7 +284,7 @@ impl Names {
 
     /// Performs an online name's daily tasks: registers its records again, and renews its password
     /// if that is due.
-    pub(super) fn again(&mut self, asker: &Asker, parameters: &ResourceParameters) -> Outcome {
+    pub(super) fn again(&mut self, asker: &Requester, parameters: &ResourceParameters) -> Outcome {
         if let Some(outcome) = self.take_outcome() {
             return outcome;
         }
@@ -303,7 +303,7 @@ impl Names {
 
     /// Takes a name offline gracefully: releases its NetBIOS names, and keeps its records and its
     /// computer object.
-    pub(super) fn offline(&mut self, asker: &Asker, parameters: &ResourceParameters) {
+    pub(super) fn offline(&mut self, asker: &Requester, parameters: &ResourceParameters) {
         if let (ResourceParameters::NetworkName { name, .. }, Some(netbios)) =
             (parameters, &mut self.netbios)
         {
@@ -322,7 +322,7 @@ impl Names {
         }
     }
 
-    fn at(&self, asker: &Asker, name: &str, settings: &NameSettings) -> At {
+    fn at(&self, asker: &Requester, name: &str, settings: &NameSettings) -> At {
         let ahead = u64::try_from(self.skew().as_millis()).unwrap_or(u64::MAX);
         let directory = WallTime(asker.clocks.directory.0.saturating_add(ahead));
         let netbios = self.netbios.as_ref().filter(|_| settings.netbios);
@@ -338,7 +338,7 @@ impl Names {
 
     fn enter_domain(
         &mut self,
-        asker: &Asker,
+        asker: &Requester,
         name: &str,
         settings: &NameSettings,
         outcome: &mut Outcome,
@@ -359,7 +359,7 @@ impl Names {
 
     fn renew_password(
         &mut self,
-        asker: &Asker,
+        asker: &Requester,
         name: &str,
         settings: &NameSettings,
         outcome: &mut Outcome,
@@ -379,7 +379,7 @@ impl Names {
         report.events.extend(lived.failed.map(account::event));
     }
 
-    fn register_netbios(&mut self, asker: &Asker, name: &str, outcome: &mut Outcome) {
+    fn register_netbios(&mut self, asker: &Requester, name: &str, outcome: &mut Outcome) {
         let (Some(netbios), Some(address)) = (&mut self.netbios, asker.address) else {
             return;
         };
@@ -406,7 +406,7 @@ impl Names {
 
     fn publish(
         &mut self,
-        asker: &Asker,
+        asker: &Requester,
         name: &str,
         addresses: &[String],
         settings: &NameSettings,
@@ -437,7 +437,7 @@ impl Names {
         }
     }
 
-    fn registration(&mut self, asker: &Asker) -> Registration<'_> {
+    fn registration(&mut self, asker: &Requester) -> Registration<'_> {
         self.next_id = self.next_id.wrapping_add(3);
         Registration {
             is_cut: !asker.reaches.directory || self.dns_latency() > DNS_TIMEOUT,

@@ -57,8 +57,8 @@ impl Lab {
         }
     }
 
-    fn asker(&self, resource: ResourceId) -> Asker {
-        Asker {
+    fn asker(&self, resource: ResourceId) -> Requester {
+        Requester {
             resource,
             address: Some("10.0.0.9".parse().unwrap()),
             reaches: Reach::all(self.reaches),
@@ -451,8 +451,8 @@ fn fs1(addresses: &[&str], settings: NameSettings) -> ResourceParameters {
     }
 }
 
-fn bare_asker() -> Asker {
-    Asker {
+fn bare_asker() -> Requester {
+    Requester {
         resource: FS1,
         address: None,
         reaches: Reach::all(true),

@@ -4,7 +4,7 @@
 use base::{NetworkId, NodeId, NodeSet};
 
 use super::lines::Line;
-use super::{Arrival, Impairment, Load, Networks, Router, Rule, Station, Stations, Way};
+use super::{Arrival, Delivery, Impairment, Load, Networks, Router, Rule, Station, Stations};
 
 impl Networks {
     /// Returns the stations (machines, arrays and servers) whose traffic with `station` crosses
@@ -132,7 +132,7 @@ impl Networks {
         (near, far): (NetworkId, NetworkId),
         (from, to): (Station, Station),
         load: Load,
-    ) -> Vec<Way> {
+    ) -> Vec<Delivery> {
         if self.is_across(near, from, to) && self.is_linked(to, far) {
             self.ways_across((near, far), (from, to), load)
         } else {
@@ -145,7 +145,7 @@ impl Networks {
         (network, far): (NetworkId, NetworkId),
         (from, to): (Station, Station),
         load: Load,
-    ) -> Vec<Way> {
+    ) -> Vec<Delivery> {
         let near = self.impairment(network, from, to);
         let all = near
             .and(self.impairment(far, from, to))

@@ -3,7 +3,7 @@
 
 use base::NetworkId;
 
-use super::{Load, Networks, Station, Stations, Way};
+use super::{Delivery, Load, Networks, Station, Stations};
 
 impl Networks {
     /// Returns the machines with an adapter on a network, whether or not it has a link.
@@ -21,7 +21,7 @@ impl Networks {
         from: Station,
         to: Stations,
         load: Load,
-    ) -> Vec<(Station, Way)> {
+    ) -> Vec<(Station, Delivery)> {
         let number = usize::from(network.0);
         let Some(linked) = self.linked.get(number).copied() else {
             return Vec::new();
@@ -30,7 +30,7 @@ impl Networks {
         let reached: Vec<Station> = to.iter().filter(reached).collect();
         let delay = self.segments[number].delay;
         if !self.impaired[number] {
-            let clean = Way::clean(delay);
+            let clean = Delivery::clean(delay);
             return reached.into_iter().map(|to| (to, clean)).collect();
         }
         let mut arrivals = Vec::new();

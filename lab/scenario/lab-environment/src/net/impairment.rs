@@ -44,14 +44,14 @@ const HELD_BACK_MAX: Duration = Duration::from_millis(20);
 
 /// One delivery of a datagram: its delay and its damage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Way {
+pub struct Delivery {
     /// The delay until it arrives.
     pub after: Duration,
     /// If it is corrupted: a random number that selects the flipped bit.
     pub damage: Option<u32>,
 }
 
-impl Way {
+impl Delivery {
     /// Creates an undamaged delivery with this delay.
     #[must_use]
     pub fn clean(after: Duration) -> Self {
@@ -105,23 +105,23 @@ impl Impairment {
     }
 
     /// Draws the deliveries of one datagram: none, one or two.
-    pub(super) fn draw(self, bad_time: &mut bool, rng: &mut Rng) -> impl Iterator<Item = Way> {
+    pub(super) fn draw(self, bad_time: &mut bool, rng: &mut Rng) -> impl Iterator<Item = Delivery> {
         let copies = match self.loses(bad_time, rng) {
             true => 0,
             false => 1 + usize::from(self.duplicate > 0 && rng.chance(self.duplicate)),
         };
         let ways = match copies {
-            0 => [Way::clean(Duration::ZERO); 2],
+            0 => [Delivery::clean(Duration::ZERO); 2],
             _ => [self.way(rng), self.way(rng)],
         };
         ways.into_iter().take(copies)
     }
 
-    fn way(self, rng: &mut Rng) -> Way {
+    fn way(self, rng: &mut Rng) -> Delivery {
         let after = self.extra(rng);
         let damaged = self.corrupt > 0 && rng.chance(self.corrupt);
         let damage = damaged.then(|| u32::try_from(rng.below(1 << 32)).unwrap_or_default());
-        Way { after, damage }
+        Delivery { after, damage }
     }
 
     fn loses(self, bad_time: &mut bool, rng: &mut Rng) -> bool {

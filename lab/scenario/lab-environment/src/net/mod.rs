@@ -18,7 +18,7 @@ use std::time::Duration;
 
 use base::{NetworkId, NodeId, NodeSet, Rng};
 
-pub use impairment::{Burst, Impairment, Way};
+pub use impairment::{Burst, Delivery, Impairment};
 pub use lines::Load;
 pub use partitions::components;
 
@@ -176,7 +176,7 @@ pub struct Arrival {
     /// The receivers.
     pub to: NodeSet,
     /// The delay and damage.
-    pub way: Way,
+    pub way: Delivery,
 }
 
 /// All networks of a lab.
@@ -382,13 +382,13 @@ impl Networks {
                 arrivals.extend(ways.into_iter().map(|way| Arrival { network, to, way }));
             }
         } else {
-            let way = Way::clean(self.segments[number].delay);
+            let way = Delivery::clean(self.segments[number].delay);
             arrivals.push(Arrival { network, to, way });
         }
     }
 
     /// Draws the deliveries of a datagram to a machine on the sender's segment: none, one or two.
-    fn ways(&mut self, network: NetworkId, ends: (Station, Station), load: Load) -> Vec<Way> {
+    fn ways(&mut self, network: NetworkId, ends: (Station, Station), load: Load) -> Vec<Delivery> {
         let number = usize::from(network.0);
         let impairment = self.impairment(network, ends.0, ends.1);
         let line = Line::Of(ends.0, network);

@@ -47,7 +47,7 @@ fn cut(from: &[u8], to: &[u8], network: NetworkId) -> Rule {
 fn a_multicast_without_faults_is_one_arrival_at_all_others() {
     let mut arrivals = Vec::new();
     networks().route(LAN, (node(1), set(&[1, 2, 3, 9])), LOAD, &mut arrivals);
-    let way = Way::clean(Duration::from_micros(200));
+    let way = Delivery::clean(Duration::from_micros(200));
     let to = set(&[2, 3]);
     let network = NetworkId(0);
     assert_eq!(arrivals, [Arrival { network, to, way }]);
@@ -165,7 +165,7 @@ fn a_router_carries_datagrams_to_the_receivers_own_segment_and_takes_its_time() 
     let expected = Arrival {
         network: NetworkId(1),
         to: set(&[2]),
-        way: Way::clean(Duration::from_micros(9_400)),
+        way: Delivery::clean(Duration::from_micros(9_400)),
     };
     assert_eq!(arrivals, [expected]);
     assert!(networks.exchange(Station(0), Station(1)));
@@ -205,7 +205,7 @@ fn a_switch_brings_frames_to_machines_that_are_no_members_as_well() {
     let segment = Segment { attached, delay };
     let mut networks = Networks::new(vec![segment], Rng::new(1, 0));
     let me = Station::from(node(1));
-    let way = Way::clean(delay);
+    let way = Delivery::clean(delay);
     let n2 = (Station::from(node(2)), way);
     assert_eq!(networks.attached(LAN), attached);
     assert_eq!(

@@ -3,7 +3,7 @@
 
 use base::{NetworkId, NodeId, NodeSet, code};
 
-use super::{Outside, Thing};
+use super::{ExposedObject, Outside};
 use crate::net::{Networks, Station, Stations};
 
 impl Outside {
@@ -42,7 +42,7 @@ impl Outside {
         &self,
         node: NodeId,
         network: NetworkId,
-        thing: &Thing,
+        thing: &ExposedObject,
         networks: &Networks,
         awake: NodeSet,
     ) -> Result<(), u32> {
@@ -84,7 +84,7 @@ mod tests {
         let (attached, delay) = (awake.into(), Duration::ZERO);
         let networks = Networks::new(vec![Segment { attached, delay }], Rng::new(1, 1));
         let address = "10.0.0.1".to_owned();
-        let thing = Thing::Address(network, address.clone());
+        let thing = ExposedObject::Address(network, address.clone());
         let (parameters, mut outside) = (
             ResourceParameters::IpAddress { network, address },
             Outside::default(),

@@ -5,7 +5,7 @@ use top::rcm::ResourceParameters;
 
 /// An object that a resource exposes to clients, identified as clients know it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Thing {
+pub enum ExposedObject {
     /// An address on a network.
     Address(NetworkId, String),
     /// A network name.
@@ -18,7 +18,7 @@ pub enum Thing {
     Program(ResourceId),
 }
 
-impl Thing {
+impl ExposedObject {
     /// Returns the object that a resource exposes; `None` for disks and witnesses, which do not run
     /// in a resource host.
     #[must_use]

@@ -11,7 +11,7 @@ use base::{NodeId, NodeSet, ProductEvent, RequestId, ResourceId, ResourceState, 
 use lab_file::model::{ReplicaRole, ReplicaState};
 use lab_plan::products::SqlServer;
 
-use super::inputs::Turn;
+use super::inputs::Update;
 use super::instance::Follower;
 use super::log::{Commit, Log};
 use super::primary::{Primary, Session};
@@ -166,7 +166,7 @@ impl AvailabilityGroup {
             .any(|it| it.request.called(request));
     }
 
-    pub(super) fn update(&mut self, id: ResourceId, of: &SqlServer, turn: &mut Turn<'_>) {
+    pub(super) fn update(&mut self, id: ResourceId, of: &SqlServer, turn: &mut Update<'_>) {
         self.replicate(of, turn.now);
         for node in of.nodes().iter() {
             self.replicas
@@ -246,7 +246,7 @@ impl AvailabilityGroup {
 
     /// Ends the term of the primary on `node` when the group's resource stops there or the lease
     /// expires, and begins a term when the resource comes online there.
-    fn update_role(&mut self, id: ResourceId, node: NodeId, of: &SqlServer, turn: &mut Turn<'_>) {
+    fn update_role(&mut self, id: ResourceId, node: NodeId, of: &SqlServer, turn: &mut Update<'_>) {
         let Some(replica) = self.replicas.get_mut(&node) else {
             return;
         };
@@ -276,7 +276,13 @@ impl AvailabilityGroup {
         }
     }
 
-    fn update_primary(&mut self, id: ResourceId, me: NodeId, of: &SqlServer, turn: &mut Turn<'_>) {
+    fn update_primary(
+        &mut self,
+        id: ResourceId,
+        me: NodeId,
+        of: &SqlServer,
+        turn: &mut Update<'_>,
+    ) {
         let link = |node| {
             let (own, other) = (self.replicas.get(&me)?, self.replicas.get(&node)?);
             (self.followed_by(node, turn) == Some(me)).then(|| other.log.includes(&own.log))
@@ -297,7 +303,7 @@ impl AvailabilityGroup {
         self.note_confirmation(id, me, turn);
     }
 
-    fn note_confirmation(&mut self, id: ResourceId, node: NodeId, turn: &mut Turn<'_>) {
+    fn note_confirmation(&mut self, id: ResourceId, node: NodeId, turn: &mut Update<'_>) {
         let Some(primary) = self.primaries.get(&node).filter(|it| it.is_confirmed()) else {
             return;
         };
@@ -318,7 +324,7 @@ impl AvailabilityGroup {
 
     /// Returns the primary that a secondary receives its log from: the latest primary on its own
     /// side of any split brain.
-    fn followed_by(&self, node: NodeId, turn: &Turn<'_>) -> Option<NodeId> {
+    fn followed_by(&self, node: NodeId, turn: &Update<'_>) -> Option<NodeId> {
         let secondary = self
             .replicas
             .get(&node)
@@ -335,7 +341,7 @@ impl AvailabilityGroup {
     }
 
     /// Returns whether the SQL Server on `other` responds to the one on `node`.
-    fn answers(&self, other: NodeId, node: NodeId, turn: &Turn<'_>) -> bool {
+    fn answers(&self, other: NodeId, node: NodeId, turn: &Update<'_>) -> bool {
         self.replicas.get(&other).is_some_and(|it| it.works)
             && turn.inputs.are_connected(other, node)
     }
@@ -355,7 +361,7 @@ impl AvailabilityGroup {
 
     /// Returns whether a secondary gets no answer from its primary, although, as far as its own
     /// node knows, that primary is still a member and has the group online.
-    fn awaits_primary(&self, id: ResourceId, node: NodeId, turn: &Turn<'_>) -> bool {
+    fn awaits_primary(&self, id: ResourceId, node: NodeId, turn: &Update<'_>) -> bool {
         let owner = || {
             let group = turn.inputs.plan.model.resources.get(&id)?.group;
             let own = turn.inputs.member(node)?;
@@ -377,7 +383,7 @@ impl AvailabilityGroup {
         &self,
         id: ResourceId,
         node: NodeId,
-        turn: &Turn<'_>,
+        turn: &Update<'_>,
     ) -> (ReplicaRole, ReplicaState) {
         if self.primaries.contains_key(&node) {
             return (ReplicaRole::Primary, ReplicaState::Synchronized);
@@ -411,7 +417,7 @@ impl AvailabilityGroup {
         }
     }
 
-    fn update_and_log(&mut self, id: ResourceId, node: NodeId, turn: &mut Turn<'_>) {
+    fn update_and_log(&mut self, id: ResourceId, node: NodeId, turn: &mut Update<'_>) {
         let (role, state) = turn
             .is_up(id, node)
             .then(|| self.role_and_state(id, node, turn))

@@ -11,7 +11,7 @@ use std::time::Duration;
 use base::{NodeId, ProductEvent, ResourceId, ResourceState, Timestamp};
 use lab_plan::Probes;
 
-use super::inputs::{Inputs, Turn};
+use super::inputs::{Inputs, Update};
 use super::product::{Faults, Product, Service};
 use super::warm_up::WarmUps;
 
@@ -85,7 +85,7 @@ impl Balancers {
     }
 
     /// Starts the wait for the probes of each address whose role has finished starting.
-    pub(super) fn begin_probes(&mut self, turn: &mut Turn<'_>, warm_ups: &WarmUps) {
+    pub(super) fn begin_probes(&mut self, turn: &mut Update<'_>, warm_ups: &WarmUps) {
         let Inputs { plan, snapshot, .. } = turn.inputs;
         for (&(node, resource), Listener { state, .. }) in &mut self.listeners {
             let (State::New(interval), Some(address)) =
@@ -121,7 +121,7 @@ impl Balancers {
 }
 
 impl Product for Balancers {
-    fn update(&mut self, turn: &mut Turn<'_>) {
+    fn update(&mut self, turn: &mut Update<'_>) {
         self.probes.clone_from(&turn.inputs.plan.probes);
         for (&(node, resource), Listener { state, .. }) in &mut self.listeners {
             if matches!(*state, State::Probed(at) if turn.has_reached(at)) {

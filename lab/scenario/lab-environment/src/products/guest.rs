@@ -11,7 +11,7 @@ use lab_file::model::GuestState;
 use lab_plan::products::VirtualMachine;
 
 use super::guests::Volume;
-use super::inputs::Turn;
+use super::inputs::Update;
 
 /// The time that a guest waits for I/O that is queued. Unsourced.
 const IO_TIMEOUT: Duration = Duration::from_secs(60);
@@ -198,7 +198,7 @@ impl Guest {
         &mut self,
         (id, of): (ResourceId, &VirtualMachine),
         volume: Volume,
-        turn: &mut Turn<'_>,
+        turn: &mut Update<'_>,
     ) {
         self.update_handover(turn);
         if let Phase::Running(node) | Phase::Paused(node) = self.phase
@@ -215,7 +215,7 @@ impl Guest {
         }
     }
 
-    fn update_handover(&mut self, turn: &mut Turn<'_>) {
+    fn update_handover(&mut self, turn: &mut Update<'_>) {
         let Some(handover) = &mut self.handover else {
             return;
         };
@@ -231,7 +231,7 @@ impl Guest {
     /// Updates a guest whose volume is reachable. The guest is paused, without a time limit, while
     /// the volume is full. It resumes by itself once there is room again; that behaviour is
     /// unsourced.
-    fn use_volume(&mut self, node: NodeId, volume: Volume, turn: &mut Turn<'_>) {
+    fn use_volume(&mut self, node: NodeId, volume: Volume, turn: &mut Update<'_>) {
         let is_paused = self.phase == Phase::Paused(node);
         let since = self.waits_since.take().unwrap_or(turn.now);
         match (volume.is_full, is_paused) {
@@ -244,7 +244,7 @@ impl Guest {
         }
     }
 
-    fn wait_for_volume(&mut self, node: NodeId, of: &VirtualMachine, turn: &mut Turn<'_>) {
+    fn wait_for_volume(&mut self, node: NodeId, of: &VirtualMachine, turn: &mut Update<'_>) {
         let is_paused = self.phase == Phase::Paused(node);
         // Without the cluster service nothing queues the guest's I/O, so the I/O fails at once.
         let queued = turn

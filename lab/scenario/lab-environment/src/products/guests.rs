@@ -11,7 +11,7 @@ use base::{
 use lab_file::model::GuestState;
 
 use super::Guest;
-use super::inputs::{Inputs, Turn};
+use super::inputs::{Inputs, Update};
 use super::product::{Faults, Product, Service};
 
 /// The volume with the files of a guest.
@@ -119,7 +119,7 @@ impl Guests {
 }
 
 impl Product for Guests {
-    fn update(&mut self, turn: &mut Turn<'_>) {
+    fn update(&mut self, turn: &mut Update<'_>) {
         let inputs = turn.inputs;
         let machines = &inputs.plan.products.machines;
         let is_replanned = !Arc::ptr_eq(&self.planned, &inputs.plan.products);

@@ -10,7 +10,7 @@ use lab_file::model::SqlFault;
 use lab_plan::products::SqlServer;
 
 use super::ProductFault;
-use super::inputs::Turn;
+use super::inputs::Update;
 
 /// The health state of one resource on its node, since it came online.
 #[derive(Clone, Copy, Debug, Default)]
@@ -28,7 +28,12 @@ impl Health {
         self.has_failed
     }
 
-    pub(super) fn update(&mut self, at: (ResourceId, NodeId), of: &SqlServer, turn: &mut Turn<'_>) {
+    pub(super) fn update(
+        &mut self,
+        at: (ResourceId, NodeId),
+        of: &SqlServer,
+        turn: &mut Update<'_>,
+    ) {
         let (resource, node) = at;
         let interval = of.health_check_timeout / 3;
         let last_report = turn.last_tick(*self.started.get_or_insert(turn.now), interval);
@@ -65,7 +70,7 @@ fn timeout(of: &SqlServer) -> Option<Duration> {
     }
 }
 
-fn has_error(at: (ResourceId, NodeId), of: &SqlServer, turn: &Turn<'_>) -> bool {
+fn has_error(at: (ResourceId, NodeId), of: &SqlServer, turn: &Update<'_>) -> bool {
     turn.faults.iter().any(|fault| match fault {
         ProductFault::Sql(resource, node, SqlFault::Error(component))
             if (*resource, *node) == at =>

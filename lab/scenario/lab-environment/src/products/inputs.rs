@@ -66,7 +66,7 @@ impl<'a> Inputs<'a> {
 }
 
 /// The context of one update: its inputs, and the effects and next deadline that it produces.
-pub(super) struct Turn<'a> {
+pub(super) struct Update<'a> {
     pub inputs: Inputs<'a>,
     pub now: Timestamp,
     pub faults: Vec<ProductFault>,
@@ -77,7 +77,7 @@ pub(super) struct Turn<'a> {
     pub deadline: Option<Timestamp>,
 }
 
-impl<'a> Turn<'a> {
+impl<'a> Update<'a> {
     pub(super) fn new(
         inputs: Inputs<'a>,
         faults: Vec<ProductFault>,

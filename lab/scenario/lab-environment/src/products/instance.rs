@@ -11,7 +11,7 @@ use std::time::Duration;
 use base::{NodeId, RequestId, ResourceId, ResourceState, Timestamp};
 use top::api::AdminCommand;
 
-use super::inputs::Turn;
+use super::inputs::Update;
 use super::request::Request;
 
 /// The time that the cluster gets to carry out a request before the next one is sent.
@@ -38,7 +38,7 @@ impl Follower {
         &mut self,
         resource: ResourceId,
         host: Option<NodeId>,
-        turn: &mut Turn<'_>,
+        turn: &mut Update<'_>,
     ) {
         self.request.poll(turn);
         let Some((host, command)) = host.and_then(|it| Some((it, command(resource, it, turn)?)))
@@ -54,7 +54,7 @@ impl Follower {
 
 /// Returns the next command that brings `resource` online on `host`; `None` if the resource is
 /// starting or online there, or an administrator keeps it offline.
-fn command(resource: ResourceId, host: NodeId, turn: &Turn<'_>) -> Option<AdminCommand> {
+fn command(resource: ResourceId, host: NodeId, turn: &Update<'_>) -> Option<AdminCommand> {
     let model = &turn.inputs.plan.model;
     let group = model.resources.get(&resource)?.group;
     let member = turn

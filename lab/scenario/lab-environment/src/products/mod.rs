@@ -42,7 +42,7 @@ pub use guest::Guest;
 use guests::Guests;
 use health::Health;
 pub use inputs::Inputs;
-use inputs::Turn;
+use inputs::Update;
 pub use log::Commit;
 use product::Product;
 pub use product::Service;
@@ -349,7 +349,7 @@ impl Products {
     /// Advances all models to the current time and state of the lab; returns their effects.
     pub fn update(&mut self, inputs: Inputs<'_>) -> Effects {
         let faults: Vec<ProductFault> = self.faults.iter().map(|(_, fault)| *fault).collect();
-        let mut turn = Turn::new(inputs, faults, std::mem::take(&mut self.held));
+        let mut turn = Update::new(inputs, faults, std::mem::take(&mut self.held));
         self.balancers.update(&mut turn);
         self.sql.update(&mut turn);
         self.guests.update(&mut turn);
@@ -381,7 +381,7 @@ impl Products {
         })
     }
 
-    fn update_warm_ups(&mut self, turn: &mut Turn<'_>) {
+    fn update_warm_ups(&mut self, turn: &mut Update<'_>) {
         self.times = turn.inputs.plan.times;
         for resource in self.warm_ups.update(turn) {
             self.touched.insert(resource);

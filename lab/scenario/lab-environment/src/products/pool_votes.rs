@@ -10,7 +10,7 @@ use std::time::Duration;
 use base::{NodeSet, Timestamp};
 use lab_plan::products::Pool;
 
-use super::inputs::Turn;
+use super::inputs::Update;
 use super::spaces::Drive;
 
 /// The period in which Windows moves votes. Its phase is unknown, so a move takes a whole period.
@@ -51,7 +51,7 @@ impl Votes {
         pool: &Pool,
         drives: &[Drive],
         wins_tie: bool,
-        turn: &mut Turn<'_>,
+        turn: &mut Update<'_>,
     ) -> Tally {
         let tally = self.tally(pool, drives, wins_tie);
         let leaves_absent_nodes = pool.nodes().len() > FIXED_NODES_MAX;

@@ -13,7 +13,7 @@ use lab_plan::products::SqlServer;
 use top::api::AdminCommand;
 use top::api::replicas::ReplicaReport;
 
-use super::inputs::Turn;
+use super::inputs::Update;
 use super::request::Request;
 
 /// The connection to a secondary.
@@ -78,7 +78,12 @@ impl Primary {
 
     /// Returns whether the lease holds. The resource host renews the lease every quarter of
     /// LeaseTimeout, each time for half of LeaseTimeout, even while the cluster service hangs.
-    pub(super) fn keeps_lease(&mut self, works: bool, of: &SqlServer, turn: &mut Turn<'_>) -> bool {
+    pub(super) fn keeps_lease(
+        &mut self,
+        works: bool,
+        of: &SqlServer,
+        turn: &mut Update<'_>,
+    ) -> bool {
         if self.lease_ends.is_some_and(|it| it <= turn.now) {
             return false;
         }
@@ -96,7 +101,7 @@ impl Primary {
         &mut self,
         (node, link): (NodeId, Option<bool>),
         of: &SqlServer,
-        turn: &mut Turn<'_>,
+        turn: &mut Update<'_>,
     ) {
         let session = match (self.sessions.remove(&node), link) {
             (Some(Session::Current), Some(_)) | (_, Some(true)) => Session::Current,
@@ -121,7 +126,7 @@ impl Primary {
         (resource, me): (ResourceId, NodeId),
         works: bool,
         of: &SqlServer,
-        turn: &mut Turn<'_>,
+        turn: &mut Update<'_>,
     ) {
         if self.request.poll(turn) {
             (self.synchronized, self.awaited) = (Some(self.reported), self.reported);

@@ -6,13 +6,13 @@ use base::{NodeId, ResourceId};
 use lab_plan::Plan;
 
 use super::ProductFault;
-use super::inputs::Turn;
+use super::inputs::Update;
 
 /// The model of one product. Listing it in `Products::all` and `Products::update` makes clients,
 /// expectations and settling take it into account.
 pub(super) trait Product {
     /// Advances the model to the current time and state of the lab.
-    fn update(&mut self, turn: &mut Turn<'_>);
+    fn update(&mut self, turn: &mut Update<'_>);
 
     /// Returns why the product keeps a resource from serving its clients, if it does.
     fn outage(&self, _of: &Service<'_>, _faults: &Faults) -> Option<String> {

@@ -8,7 +8,7 @@ use lab_plan::products::SqlServer;
 use middle::database::Hive;
 use top::api::replicas::ReplicaRecord;
 
-use super::inputs::Turn;
+use super::inputs::Update;
 use super::log::Log;
 
 /// The databases of a replica, and its knowledge of the group.
@@ -50,7 +50,7 @@ impl Replica {
         id: ResourceId,
         node: NodeId,
         of: &SqlServer,
-        turn: &Turn<'_>,
+        turn: &Update<'_>,
     ) {
         if let Some(snapshot) = (turn.inputs.snapshot)(node) {
             if self

@@ -13,7 +13,7 @@ use std::time::Duration;
 use base::{NodeId, NodeSet, ProductEvent, Timestamp};
 use lab_file::model::{CopyState, Replication};
 
-use super::inputs::Turn;
+use super::inputs::Update;
 use super::log::{Commit, Log};
 
 /// The state of the cluster and the links, as one replicated disk needs it.
@@ -206,7 +206,7 @@ impl ReplicatedDisk {
         }
     }
 
-    pub(super) fn update(&mut self, situation: Situation, turn: &mut Turn<'_>) {
+    pub(super) fn update(&mut self, situation: Situation, turn: &mut Update<'_>) {
         let (now, is_linked) = (turn.now, situation.link.is_some());
         let held_writes = self.is_online && self.holds_writes();
         self.advance(now);

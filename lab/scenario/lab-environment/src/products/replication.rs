@@ -8,7 +8,7 @@ use base::{DiskId, NodeId, NodeSet, ProductEvent, ResourceId, ResourceState};
 use lab_plan::Plan;
 use top::api::{AdminCommand, disks};
 
-use super::inputs::{Inputs, Turn};
+use super::inputs::{Inputs, Update};
 use super::product::{Faults, Product, Service};
 use super::replicated_disk::{ReplicatedDisk, Situation};
 use super::request::Request;
@@ -40,7 +40,7 @@ impl Replication {
 }
 
 impl Product for Replication {
-    fn update(&mut self, turn: &mut Turn<'_>) {
+    fn update(&mut self, turn: &mut Update<'_>) {
         if self.disks.is_empty() {
             return;
         }
@@ -116,7 +116,7 @@ fn report_destination(
     disk: DiskId,
     nodes: NodeSet,
     owner: Option<NodeId>,
-    turn: &mut Turn<'_>,
+    turn: &mut Update<'_>,
 ) {
     report.poll(turn);
     if let Some(member) = owner.and_then(turn.inputs.snapshot)

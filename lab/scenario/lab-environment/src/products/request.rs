@@ -7,7 +7,7 @@ use base::{NodeId, RequestId, Timestamp};
 use top::api::{AdminCommand, AdminReply};
 
 use super::Call;
-use super::inputs::Turn;
+use super::inputs::Update;
 
 /// The pause after a refusal, and how long a reply may take. Both are our choice.
 const RETRY: Duration = Duration::from_secs(1);
@@ -36,7 +36,7 @@ impl Request {
         matches!(self, Self::Idle)
     }
 
-    pub(super) fn send(&mut self, node: NodeId, command: AdminCommand, turn: &mut Turn<'_>) {
+    pub(super) fn send(&mut self, node: NodeId, command: AdminCommand, turn: &mut Update<'_>) {
         let until = turn.now + TIMEOUT;
         turn.has_reached(until);
         turn.effects.calls.push(Call { node, command });
@@ -53,7 +53,7 @@ impl Request {
     }
 
     /// Processes a reply or timeout; returns whether the request has just succeeded.
-    pub(super) fn poll(&mut self, turn: &mut Turn<'_>) -> bool {
+    pub(super) fn poll(&mut self, turn: &mut Update<'_>) -> bool {
         let reply = match *self {
             Self::Pending { id, .. } => (turn.inputs.reply)(id),
             _ => None,

@@ -16,7 +16,7 @@ use top::api::{AdminCommand, SPACE_DEGRADED};
 use top::rcm::ResourceParameters;
 
 use super::ProductFault;
-use super::inputs::Turn;
+use super::inputs::Update;
 use super::pool_votes::Votes;
 use super::product::Product;
 use super::request::Request;
@@ -134,7 +134,7 @@ impl Spaces {
     }
 
     /// Updates the set of members, which stays unchanged during a regroup.
-    fn update_members(&mut self, turn: &mut Turn<'_>) {
+    fn update_members(&mut self, turn: &mut Update<'_>) {
         let inputs = turn.inputs;
         let views = inputs
             .active
@@ -148,7 +148,7 @@ impl Spaces {
         self.joined = self.joined.union(self.present);
     }
 
-    fn update_pool(&mut self, pool: &Pool, states: &mut States, turn: &mut Turn<'_>) {
+    fn update_pool(&mut self, pool: &Pool, states: &mut States, turn: &mut Update<'_>) {
         let late = pool.nodes().difference(self.joined);
         let is_early = !late.is_empty() && !turn.has_reached(Timestamp::ZERO + FIRST_START);
         let present = if is_early { pool.nodes() } else { self.present };
@@ -187,7 +187,7 @@ impl Spaces {
         pool: &Pool,
         drives: &[Drive],
         present: NodeSet,
-        turn: &mut Turn<'_>,
+        turn: &mut Update<'_>,
     ) -> bool {
         let has_witness = turn.inputs.plan.settings.witness != Witness::None;
         let nodes = pool.nodes();
@@ -205,7 +205,7 @@ impl Spaces {
         tally.has_quorum
     }
 
-    fn drives_now(&self, pool: &Pool, present: NodeSet, turn: &Turn<'_>) -> Vec<Drive> {
+    fn drives_now(&self, pool: &Pool, present: NodeSet, turn: &Update<'_>) -> Vec<Drive> {
         let is_paused = |node| {
             turn.inputs
                 .member(node)
@@ -226,7 +226,7 @@ impl Spaces {
 
     /// Passes the set of detached disks to the backend. No disk counts as detached while the
     /// cluster has no members, so that the next cluster to form can find the disks.
-    fn detach(&mut self, states: &States, turn: &mut Turn<'_>) {
+    fn detach(&mut self, states: &States, turn: &mut Update<'_>) {
         let disks = states.disks.iter().filter(|_| !self.present.is_empty());
         let detached = disks.filter(|(_, state)| **state == VirtualDiskState::Detached);
         let detached: BTreeSet<DiskId> = detached.map(|(disk, _)| *disk).collect();
@@ -238,7 +238,7 @@ impl Spaces {
 
     /// Returns whether the cluster database agrees with `states` on whether any virtual disk is
     /// degraded. If not, reports the current state to the cluster.
-    fn is_recorded(&mut self, states: &States, turn: &mut Turn<'_>) -> bool {
+    fn is_recorded(&mut self, states: &States, turn: &mut Update<'_>) -> bool {
         self.request.poll(turn);
         let degraded = states
             .disks
@@ -257,7 +257,7 @@ impl Spaces {
 }
 
 impl Product for Spaces {
-    fn update(&mut self, turn: &mut Turn<'_>) {
+    fn update(&mut self, turn: &mut Update<'_>) {
         let pools = &turn.inputs.plan.products.pools;
         if pools.is_empty() {
             return;
@@ -283,7 +283,7 @@ impl Copies {
         failed: NodeSet,
         survives: impl Fn(NodeSet) -> bool,
         repair_time: Duration,
-        turn: &mut Turn<'_>,
+        turn: &mut Update<'_>,
     ) -> VirtualDiskState {
         if let Some(Repair { nodes, .. }) = self.repair.take_if(|it| it.ends <= turn.now) {
             self.stale = self.stale.difference(nodes);
@@ -343,7 +343,7 @@ fn survives(pool: &Pool, copies: u32, failed: NodeSet) -> bool {
 
 /// Logs the state changes of virtual disks as events of their resources, on the lowest active
 /// member.
-fn log_changes(old: &States, new: &States, turn: &mut Turn<'_>) {
+fn log_changes(old: &States, new: &States, turn: &mut Update<'_>) {
     let plan = turn.inputs.plan;
     let Some(node) = turn.inputs.active.first().or(turn.inputs.awake.first()) else {
         return;

@@ -9,7 +9,7 @@ use lab_file::model::SqlFault;
 use lab_plan::Plan;
 
 use super::health::Health;
-use super::inputs::Turn;
+use super::inputs::Update;
 use super::product::{Faults, Product, Service};
 use super::starts::Starts;
 use super::{AvailabilityGroup, ProductFault};
@@ -58,7 +58,7 @@ impl Sql {
 }
 
 impl Product for Sql {
-    fn update(&mut self, turn: &mut Turn<'_>) {
+    fn update(&mut self, turn: &mut Update<'_>) {
         let planned = &turn.inputs.plan.products;
         let faulty = turn.faults.iter().filter_map(|fault| match fault {
             ProductFault::Sql(resource, ..) => Some(*resource),

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use base::{Deadlines, ResourceId};
 
-use super::inputs::Turn;
+use super::inputs::Update;
 
 /// The resources that are online and do not answer clients yet.
 #[derive(Clone, Debug, Default)]
@@ -32,7 +32,7 @@ impl WarmUps {
     }
 
     /// Removes and returns the resources whose time has passed.
-    pub(super) fn update(&mut self, turn: &mut Turn<'_>) -> Vec<ResourceId> {
+    pub(super) fn update(&mut self, turn: &mut Update<'_>) -> Vec<ResourceId> {
         for (resource, time) in std::mem::take(&mut self.new) {
             self.ends.set(resource, Some(turn.now + time));
         }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use base::{Notice, ResourceState, Timestamp};
 use lab_backend::backend::Backend;
-use lab_backend::log::What;
+use lab_backend::log::EntryKind;
 use lab_file::model::{DrillCommand, DrillStep};
 
 use super::crash_states::CrashTest;
@@ -223,7 +223,7 @@ impl Awaiting<'_> {
         world.log.entries().iter().skip(self.entries).any(|entry| {
             matches!(
                 entry.what,
-                What::Notice(_, Notice::ResourceState { resource, to, .. })
+                EntryKind::Notice(_, Notice::ResourceState { resource, to, .. })
                     if to == ResourceState::OnlinePending && programs.contains(&resource)
             )
         })

@@ -7,7 +7,7 @@ use base::{
     DiskId, GroupId, GroupState, NodeId, Notice, ProductEvent, ResourceState, StateChangeCause,
     Timestamp,
 };
-use lab_backend::log::{Entry, What, WorldEvent, moves};
+use lab_backend::log::{Entry, EntryKind, WorldEvent, moves};
 use lab_backend::millis::Millis;
 use lab_environment::Fault;
 use lab_plan::Plan;
@@ -84,7 +84,7 @@ impl Index {
 }
 
 fn topic(entry: &Entry, plan: &Plan, disks: &BTreeMap<DiskId, GroupId>) -> Option<Topic> {
-    let What::Notice(node, notice) = &entry.what else {
+    let EntryKind::Notice(node, notice) = &entry.what else {
         return Some(Topic::All);
     };
     Some(match notice {
@@ -188,7 +188,7 @@ impl Move<'_> {
     fn wait_end(&self, began: usize, until: Timestamp) -> Option<Timestamp> {
         let entries = self.entries[began..].iter().take_while(|it| it.at <= until);
         let own = entries.filter_map(|entry| match &entry.what {
-            What::Notice(node, notice) if *node == self.to => Some((entry.at, notice)),
+            EntryKind::Notice(node, notice) if *node == self.to => Some((entry.at, notice)),
             _ => None,
         });
         let ends = own.filter_map(|(at, notice)| match notice {
@@ -203,7 +203,7 @@ impl Move<'_> {
     /// Returns when the group moves again.
     fn next_move(&self) -> Timestamp {
         let again = |entry: &&&Entry| {
-            matches!(&entry.what, What::Notice(_, Notice::GroupMoved { group, from, .. })
+            matches!(&entry.what, EntryKind::Notice(_, Notice::GroupMoved { group, from, .. })
                 if *group == self.group && *from == Some(self.to))
         };
         let after = self.entries[self.place..].iter().skip(1);
@@ -216,7 +216,7 @@ impl Move<'_> {
     /// Returns whether an entry ends a boot, a recovery or a wait for probes that belongs to the
     /// start after which the group was `online`.
     fn ends_warm_up(&self, entry: &Entry, online: Timestamp) -> bool {
-        let What::Notice(_, Notice::OfProduct { resource, event }) = entry.what else {
+        let EntryKind::Notice(_, Notice::OfProduct { resource, event }) = entry.what else {
             return false;
         };
         let Plan { times, probes, .. } = self.plan;
@@ -230,7 +230,7 @@ impl Move<'_> {
     }
 
     fn is_symptom(&self, entry: &Entry) -> bool {
-        let What::Notice(node, notice) = &entry.what else {
+        let EntryKind::Notice(node, notice) = &entry.what else {
             return false;
         };
         match notice {
@@ -248,27 +248,27 @@ impl Move<'_> {
     }
 
     fn is_owner_missed(&self, entry: &Entry) -> bool {
-        matches!(&entry.what, What::Notice(node, Notice::PeerLost { peer, .. })
+        matches!(&entry.what, EntryKind::Notice(node, Notice::PeerLost { peer, .. })
             if *peer == self.from && *node != self.from)
     }
 
     fn is_view(&self, entry: &Entry) -> bool {
-        matches!(&entry.what, What::Notice(node, Notice::ViewInstalled { members, .. })
+        matches!(&entry.what, EntryKind::Notice(node, Notice::ViewInstalled { members, .. })
             if *node == self.to && !members.contains(self.from))
     }
 
     fn is_quorum(&self, entry: &Entry) -> bool {
-        matches!(&entry.what, What::Notice(node, Notice::QuorumCounted { held: true, .. })
+        matches!(&entry.what, EntryKind::Notice(node, Notice::QuorumCounted { held: true, .. })
             if *node == self.to)
     }
 
     fn is_disk(&self, entry: &Entry) -> bool {
-        matches!(&entry.what, What::Notice(node, Notice::DiskHeld { disk })
+        matches!(&entry.what, EntryKind::Notice(node, Notice::DiskHeld { disk })
             if *node == self.to && self.disks().any(|it| it == *disk))
     }
 
     fn is_online(&self, entry: &Entry) -> bool {
-        matches!(&entry.what, What::Notice(node, Notice::GroupState { group, state })
+        matches!(&entry.what, EntryKind::Notice(node, Notice::GroupState { group, state })
             if *node == self.to && *group == self.group && *state == GroupState::Online)
     }
 
@@ -318,7 +318,7 @@ impl Move<'_> {
     fn trigger(&self, cause: StateChangeCause) -> usize {
         let before = &self.entries[..self.place];
         let is_stimulus = |entry: &&Entry| {
-            is_cause(entry) || matches!(entry.what, What::World(WorldEvent::Healed(_)))
+            is_cause(entry) || matches!(entry.what, EntryKind::World(WorldEvent::Healed(_)))
         };
         (cause == StateChangeCause::Failover)
             .then(|| self.cause_of_failover())
@@ -335,7 +335,7 @@ impl Move<'_> {
     /// `stimulus`. It has served until then, which may be hours later.
     fn start_of_failback(&self, cause: StateChangeCause, stimulus: usize) -> Option<usize> {
         let is_join = |it: &usize| match self.entries[*it].what {
-            What::Notice(node, Notice::ViewInstalled { .. }) => node == self.to,
+            EntryKind::Notice(node, Notice::ViewInstalled { .. }) => node == self.to,
             _ => false,
         };
         let joined = (stimulus..self.place)
@@ -347,7 +347,7 @@ impl Move<'_> {
         (served + 1..self.place).find(|it| {
             matches!(
                 self.entries[*it].what,
-                What::Notice(_, Notice::GroupState { .. })
+                EntryKind::Notice(_, Notice::GroupState { .. })
             )
         })
     }
@@ -366,7 +366,7 @@ impl Move<'_> {
         let failed = since.clone().find(|place| {
             let entry = before[*place];
             self.is_symptom(entry)
-                && !matches!(entry.what, What::Notice(_, Notice::PeerLost { .. }))
+                && !matches!(entry.what, EntryKind::Notice(_, Notice::PeerLost { .. }))
         });
         let is_removed = before[since].iter().any(|entry| self.is_view(entry));
         if let Some((noticed, last_heard)) = lost.filter(|_| failed.is_none() || is_removed) {
@@ -390,10 +390,10 @@ impl Move<'_> {
     /// the old owner.
     fn is_settled(&self, entry: &Entry) -> bool {
         match &entry.what {
-            What::Notice(node, Notice::GroupState { group, state }) => {
+            EntryKind::Notice(node, Notice::GroupState { group, state }) => {
                 (*node, *group, *state) == (self.from, self.group, GroupState::Online)
             }
-            What::Notice(_, Notice::GroupMoved { group, .. }) => *group == self.group,
+            EntryKind::Notice(_, Notice::GroupMoved { group, .. }) => *group == self.group,
             _ => false,
         }
     }
@@ -402,7 +402,7 @@ impl Move<'_> {
     /// that it has lost contact with the old owner.
     fn last_heard(&self, entry: &Entry) -> Option<Timestamp> {
         match &entry.what {
-            What::Notice(node, Notice::PeerLost { peer, last_heard }) => {
+            EntryKind::Notice(node, Notice::PeerLost { peer, last_heard }) => {
                 ((*node, *peer) == (self.to, self.from)).then_some(*last_heard)
             }
             _ => None,
@@ -413,7 +413,7 @@ impl Move<'_> {
     fn is_own_fault(&self, entry: &Entry) -> bool {
         use Fault::{BreakOnce, HangOnce, Lost, Resource, ShareRemoved};
         match &entry.what {
-            What::World(WorldEvent::Fault(
+            EntryKind::World(WorldEvent::Fault(
                 _,
                 Resource(id, ..) | Lost(id, _) | BreakOnce(id) | HangOnce(id) | ShareRemoved(id),
             )) => self.has(*id),
@@ -426,6 +426,6 @@ impl Move<'_> {
 fn is_cause(entry: &Entry) -> bool {
     matches!(
         entry.what,
-        What::World(WorldEvent::Fault(..) | WorldEvent::Asked(..))
+        EntryKind::World(WorldEvent::Fault(..) | WorldEvent::Asked(..))
     )
 }

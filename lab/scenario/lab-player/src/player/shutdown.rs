@@ -4,7 +4,7 @@
 
 use base::Timestamp;
 use lab_backend::backend::Backend;
-use lab_backend::log::{Entry, What, WorldEvent};
+use lab_backend::log::{Entry, EntryKind, WorldEvent};
 use lab_session::operation::{OPERATION_MAX, ServiceWait, Underway};
 
 use super::decision::Decision;
@@ -23,11 +23,11 @@ impl Shutdown {
     /// Returns `None` if the fault stopped no service.
     pub(super) fn of_fault(row: usize, world: &dyn Backend) -> Option<Self> {
         let asked = |entry: &Entry| match entry.what {
-            What::World(WorldEvent::StopAsked(node)) => Some(ServiceWait::end(world, node)),
+            EntryKind::World(WorldEvent::StopAsked(node)) => Some(ServiceWait::end(world, node)),
             _ => None,
         };
         // Read the log back to the entry with which this step began.
-        let is_step = |it: &&Entry| matches!(it.what, What::World(WorldEvent::Step(_)));
+        let is_step = |it: &&Entry| matches!(it.what, EntryKind::World(WorldEvent::Step(_)));
         let entries = world.log.entries().iter().rev();
         let waits: Vec<_> = entries
             .take_while(|it| !is_step(it))

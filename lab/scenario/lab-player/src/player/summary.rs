@@ -10,7 +10,7 @@ use lab_report::report::clients::ClientTimeline;
 use lab_report::report::crash::CrashState;
 use lab_report::report::writes::StepRef;
 use lab_report::report::{
-    Broken, Exempted, Failover, FailureKind, Finding, MeasuredLimit, RunLog, RunReport, Step,
+    Broken, Exempted, Failover, FailureKind, LateStop, MeasuredLimit, RunLog, RunReport, Step,
     StepType, Unchecked, VERSION, Verdict, WorkloadSeen,
 };
 use lab_session::Session;
@@ -273,7 +273,7 @@ impl Played {
             elapsed: world.now().into(),
             unchecked_invariants: self.unchecked(world, lab, &failovers),
             exempted_overlaps: exempted(world.checkers.overlaps().cloned().collect(), world.now()),
-            findings: Finding::all(world),
+            findings: LateStop::all(world),
             limits: Vec::from_iter(self.limits.iter().cloned().chain(of_failovers)),
             doubts: Vec::new(),
             closing: Vec::new(),

@@ -2,7 +2,7 @@
 //! application that a background client uses).
 
 use base::{GroupId, NodeId, Timestamp};
-use lab_backend::log::{Entry, What, WorldEvent};
+use lab_backend::log::{Entry, EntryKind, WorldEvent};
 use lab_environment::net::{Rule, Stations};
 use lab_environment::{Fault, storage};
 use lab_plan::Plan;
@@ -43,11 +43,11 @@ pub(super) fn of<'a>(
             false => (Relevance::Role, it),
         });
     let faults = entries.iter().enumerate().filter_map(|(place, entry)| {
-        let What::World(WorldEvent::Fault(id, fault)) = &entry.what else {
+        let EntryKind::World(WorldEvent::Fault(id, fault)) = &entry.what else {
             return None;
         };
         let (earlier, later) = entries.split_at(place);
-        let is_healed = |it: &Entry| it.what == What::World(WorldEvent::Healed(*id));
+        let is_healed = |it: &Entry| it.what == EntryKind::World(WorldEvent::Healed(*id));
         let is_lost = || !later.iter().any(is_healed) || has_stopped(later, failover.from);
         let relevance = match relevance(fault, (failover.role, failover.from), plan)? {
             Relevance::Direct if has_stopped(earlier, failover.from) || !is_lost() => {
@@ -64,11 +64,13 @@ pub(super) fn of<'a>(
 /// Returns whether an entry of the log is likely to take a role from its owner.
 pub(super) fn threatens(entry: &Entry, (role, owner): (GroupId, NodeId), plan: &Plan) -> bool {
     match &entry.what {
-        What::World(WorldEvent::Fault(_, fault)) => {
+        EntryKind::World(WorldEvent::Fault(_, fault)) => {
             relevance(fault, (role, owner), plan) > Some(Relevance::Possible)
         }
-        What::World(WorldEvent::Asked(_, AdminCommand::MoveGroup { group, .. })) => *group == role,
-        What::World(
+        EntryKind::World(WorldEvent::Asked(_, AdminCommand::MoveGroup { group, .. })) => {
+            *group == role
+        }
+        EntryKind::World(
             WorldEvent::Asked(_, AdminCommand::PauseNode { node, .. })
             | WorldEvent::StopAsked(node),
         ) => *node == owner,
@@ -106,7 +108,7 @@ fn has_stopped(entries: &[Entry], owner: NodeId) -> bool {
     entries.iter().any(|entry| {
         matches!(
                     entry.what,
-                    What::World(
+                    EntryKind::World(
                         WorldEvent::PowerOff(node)
         | WorldEvent::BugCheck(node, _)
                             | WorldEvent::ServiceKilled(node)

@@ -7,7 +7,7 @@ use std::time::Duration;
 use base::{DiskId, GroupId, Timestamp};
 use lab_backend::OwnFiles;
 use lab_backend::backend::Backend;
-use lab_backend::log::{What, WorldEvent};
+use lab_backend::log::{EntryKind, WorldEvent};
 use lab_environment::Fault;
 use lab_environment::storage::Rule;
 use lab_file::model::CacheLoss;
@@ -185,7 +185,7 @@ fn has_torn(disk: DiskId, backend: &dyn Backend) -> bool {
     let loss = backend.plan.arrays.get(place).and_then(|it| it.cache_loss);
     let mut tears = loss == Some(CacheLoss::PowerOff);
     backend.log.entries().iter().any(|entry| {
-        let What::World(WorldEvent::Fault(_, fault)) = entry.what else {
+        let EntryKind::World(WorldEvent::Fault(_, fault)) = entry.what else {
             return false;
         };
         tears |= fault == Fault::Storage(Rule::Tearing(disk));

@@ -9,7 +9,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use base::{GroupId, NodeId, Notice, ResourceId, ResourceState, StateChangeCause, Timestamp};
-use lab_backend::log::{Entry, What, WorldEvent};
+use lab_backend::log::{Entry, EntryKind, WorldEvent};
 use lab_file::model::Workload;
 use lab_plan::Plan;
 use lab_report::report::writes::FailoverRef;
@@ -225,7 +225,7 @@ impl Role {
         plan: &Plan,
     ) -> Option<Failover> {
         let (node, at) = match entry.what {
-            What::Notice(
+            EntryKind::Notice(
                 node,
                 Notice::GroupMoved {
                     group, to, cause, ..
@@ -236,15 +236,15 @@ impl Role {
                     matches!(cause, StateChangeCause::Move | StateChangeCause::FailedMove);
                 return None;
             }
-            What::Notice(node, Notice::ResourceState { resource, to, .. }) => {
+            EntryKind::Notice(node, Notice::ResourceState { resource, to, .. }) => {
                 plan.model
                     .resources
                     .get(&resource)
                     .filter(|it| it.group == id)?;
                 (node, self.start(node, (resource, to), entry.at)?)
             }
-            What::Notice(..) => return None,
-            What::World(ref event) => {
+            EntryKind::Notice(..) => return None,
+            EntryKind::World(ref event) => {
                 let (node, _) = self.started?;
                 let is_action = matches!(event, WorldEvent::Asked(..));
                 if !is_action && !cause::threatens(entry, (id, node), plan) {

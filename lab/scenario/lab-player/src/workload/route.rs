@@ -7,7 +7,7 @@ use base::{NetworkId, NodeId, ResourceId, Timestamp};
 use lab_backend::backend::Backend;
 use lab_backend::serving;
 use lab_environment::net::Station;
-use lab_environment::outside::Thing;
+use lab_environment::outside::ExposedObject;
 use top::rcm::ResourceParameters;
 
 use super::resolver::Resolver;
@@ -150,7 +150,7 @@ pub(super) fn resource_at(backend: &dyn Backend, wanted: &str) -> Option<Resourc
 /// Returns the node that answers `station` at the address of a resource, by the lab's model.
 fn answering(backend: &dyn Backend, station: Station, resource: ResourceId) -> Option<Server> {
     let (network, address) = address_of(&backend.plan.model.resources.get(&resource)?.parameters)?;
-    let thing = Thing::Address(network, address.to_owned());
+    let thing = ExposedObject::Address(network, address.to_owned());
     let works = |node: &NodeId| serving::resource(backend, *node, resource).is_ok();
     let networks = &backend.networks;
     let answers = |node: &NodeId| {

@@ -7,7 +7,7 @@
 use std::fmt::Write as _;
 
 use base::{Feature, NodeId, Notice, WallTime};
-use lab_backend::log::{Entry, What};
+use lab_backend::log::{Entry, EntryKind};
 use lab_plan::Plan;
 use top::eventlog::{ClusterLogLevel, ClusterLogRow, Level, level};
 
@@ -142,7 +142,7 @@ fn event_rows(
     let mut rows = Vec::new();
     for entry in entries {
         let events = match &entry.what {
-            What::Notice(by, notice) if *by == routes.me => events(notice),
+            EntryKind::Notice(by, notice) if *by == routes.me => events(notice),
             _ => continue,
         };
         rows.extend(events.into_iter().map(|(level, text)| {

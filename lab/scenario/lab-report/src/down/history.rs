@@ -7,7 +7,7 @@ use base::{
     ResourceState, StateChangeCause, Timestamp,
 };
 use lab_backend::backend::Backend;
-use lab_backend::log::{What, WorldEvent};
+use lab_backend::log::{EntryKind, WorldEvent};
 use lab_environment::Fault;
 use lab_plan::Plan;
 use middle::settings::Settings;
@@ -61,17 +61,17 @@ impl History {
     pub fn read(&mut self, world: &dyn Backend) {
         for entry in world.log.unread(&mut self.read) {
             match &entry.what {
-                What::World(WorldEvent::StopAsked(node)) => self.stopped.insert(*node),
-                What::World(WorldEvent::ServiceStarted(node) | WorldEvent::PowerOn(node)) => {
+                EntryKind::World(WorldEvent::StopAsked(node)) => self.stopped.insert(*node),
+                EntryKind::World(WorldEvent::ServiceStarted(node) | WorldEvent::PowerOn(node)) => {
                     self.stopped.remove(*node);
                     self.failures.retain(|key, _| key.0 != *node);
                     self.quarantines.retain(|key, _| key.1 != *node);
                 }
-                What::World(WorldEvent::Fault(_, Fault::HangOnce(resource))) => {
+                EntryKind::World(WorldEvent::Fault(_, Fault::HangOnce(resource))) => {
                     self.will_hang.insert(*resource);
                 }
-                What::World(_) => {}
-                What::Notice(node, notice) => {
+                EntryKind::World(_) => {}
+                EntryKind::Notice(node, notice) => {
                     self.of_node(entry.at, *node, notice, world);
                     self.of_votes(*node, notice);
                     self.of_role(*node, notice, &world.plan);

@@ -7,7 +7,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use base::Timestamp;
-use lab_backend::doubts::{Acted, Doubt, Doubts};
+use lab_backend::doubts::{Doubt, DoubtEffect, Doubts};
 use lab_backend::millis::Millis;
 use serde::Serialize;
 
@@ -138,7 +138,8 @@ impl RunReport {
     fn could_change(&self, doubt: Doubt, doubts: &Doubts) -> bool {
         let acted = doubts.acted.get(&doubt).map_or(&[][..], Vec::as_slice);
         let rests_on_it = |limit: &MeasuredLimit| {
-            let is_in = |it: &&Acted| limit.period.start <= it.at && it.at <= limit.period.end;
+            let is_in =
+                |it: &&DoubtEffect| limit.period.start <= it.at && it.at <= limit.period.end;
             let time = match doubt {
                 Doubt::StartTimes => limit.assumed,
                 _ => acted

@@ -11,7 +11,7 @@ use serde::Serialize;
 
 /// A period in which a node still ran something that another node had already taken over.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct Finding {
+pub struct LateStop {
     /// The reason why the node had not stopped.
     pub reason: Reason,
     /// The node that was late to stop.
@@ -31,7 +31,7 @@ pub struct Finding {
     pub text: String,
 }
 
-impl Finding {
+impl LateStop {
     /// Returns the findings of a run so far, in the order in which they began.
     #[must_use]
     pub fn all(world: &dyn Backend) -> Vec<Self> {
@@ -100,7 +100,7 @@ impl Finding {
     }
 }
 
-impl fmt::Display for Finding {
+impl fmt::Display for LateStop {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "at {:.1} s, {}", self.at.seconds(), self.text)
     }

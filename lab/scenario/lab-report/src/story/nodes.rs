@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use base::{HaltReason, NodeId, NodeSet, Notice, Timestamp};
 use lab_backend::faults::keeps_off;
-use lab_backend::log::{Entry, What, WorldEvent};
+use lab_backend::log::{Entry, EntryKind, WorldEvent};
 use lab_backend::words::world_text;
 use lab_environment::{Fault, MachineFault};
 use lab_plan::Plan;
@@ -39,17 +39,17 @@ impl Nodes {
     pub(crate) fn note(&mut self, entry: &Entry) {
         match entry.what {
             // A fault of a machine that is off changes nothing.
-            What::World(WorldEvent::Fault(_, Fault::Machine(node, fault)))
+            EntryKind::World(WorldEvent::Fault(_, Fault::Machine(node, fault)))
                 if has_own_events(fault) && !self.is_kept_off(node) =>
             {
                 self.faults.insert(node, fault);
             }
-            What::World(WorldEvent::ServiceStarted(node)) => {
+            EntryKind::World(WorldEvent::ServiceStarted(node)) => {
                 self.faults.remove(&node);
                 self.started.insert(node, entry.at);
                 self.stopping.remove(node);
             }
-            What::World(
+            EntryKind::World(
                 WorldEvent::ServiceEnded(node, _)
                 | WorldEvent::ServiceKilled(node)
                 | WorldEvent::BugCheck(node, _)
@@ -58,20 +58,22 @@ impl Nodes {
                 self.started.remove(&node);
                 self.members.remove(node);
             }
-            What::World(WorldEvent::StopAsked(node)) => self.stopping.insert(node),
-            What::World(WorldEvent::Thawed(node)) => {
+            EntryKind::World(WorldEvent::StopAsked(node)) => self.stopping.insert(node),
+            EntryKind::World(WorldEvent::Thawed(node)) => {
                 self.thawed.insert(node, entry.at);
             }
-            What::Notice(node, Notice::DrainEnded { completed: true }) => self.drained.insert(node),
-            What::Notice(_, Notice::NodeIsolated { node }) => self.isolated.insert(node),
-            What::Notice(_, Notice::NodeIsolationEnded { node }) => self.isolated.remove(node),
-            What::Notice(node, Notice::Joined { formed }) => {
+            EntryKind::Notice(node, Notice::DrainEnded { completed: true }) => {
+                self.drained.insert(node)
+            }
+            EntryKind::Notice(_, Notice::NodeIsolated { node }) => self.isolated.insert(node),
+            EntryKind::Notice(_, Notice::NodeIsolationEnded { node }) => self.isolated.remove(node),
+            EntryKind::Notice(node, Notice::Joined { formed }) => {
                 self.members.insert(node);
                 if formed {
                     self.isolated = NodeSet::EMPTY;
                 }
             }
-            What::Notice(node, Notice::ViewInstalled { members, .. }) => {
+            EntryKind::Notice(node, Notice::ViewInstalled { members, .. }) => {
                 self.views.insert(node, members);
             }
             _ => {}

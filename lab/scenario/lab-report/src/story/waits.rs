@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base::{DiskId, NodeId, ResourceId, Timestamp};
-use lab_backend::log::{Entry, What, WorldEvent};
+use lab_backend::log::{Entry, EntryKind, WorldEvent};
 use lab_plan::Plan;
 
 use super::nodes::Nodes;
@@ -219,7 +219,7 @@ impl Waits {
         let timers = &mut self.timers;
         timers.advance(entry.at);
         match &entry.what {
-            What::World(event) => {
+            EntryKind::World(event) => {
                 if matches!(event, WorldEvent::Fault(..)) {
                     timers.last_fault = Some(entry.at);
                 }
@@ -228,7 +228,7 @@ impl Waits {
                 self.resources.of_world(timers, event);
                 self.products.of_world(timers, event, plan);
             }
-            What::Notice(node, notice) => {
+            EntryKind::Notice(node, notice) => {
                 if matches!(notice, base::Notice::NodeEvicted { .. }) {
                     self.evicted_at = Some(entry.at);
                 }

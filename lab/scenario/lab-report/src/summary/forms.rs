@@ -1,7 +1,7 @@
 //! The plural wording of log entries, for a summary line that covers several objects.
 
 use base::{GroupId, GroupState, NodeId, Notice, ProductEvent, ResourceId, StateChangeCause};
-use lab_backend::log::{Entry, What, WorldEvent};
+use lab_backend::log::{Entry, EntryKind, WorldEvent};
 use lab_plan::Plan;
 use top::api::AdminCommand;
 
@@ -49,8 +49,8 @@ impl Form {
 pub(super) fn of(entry: &Entry, say: &str, nodes: &Nodes, plan: &Plan) -> Option<Form> {
     let each = |it| Form::each(say, &plan.names.of_resource(it), Subject::Resource(it));
     match &entry.what {
-        What::World(WorldEvent::Fault(_, fault)) => each(fault.resource()?),
-        What::World(WorldEvent::Asked(_, command)) => {
+        EntryKind::World(WorldEvent::Fault(_, fault)) => each(fault.resource()?),
+        EntryKind::World(WorldEvent::Asked(_, command)) => {
             let group = command_group(command)?;
             let name = plan.names.of_group(group);
             let words = match command {
@@ -59,8 +59,8 @@ pub(super) fn of(entry: &Entry, say: &str, nodes: &Nodes, plan: &Plan) -> Option
             };
             Form::each(say, &words, Subject::Group(group))
         }
-        What::World(event) => of_machine(event, nodes),
-        What::Notice(node, notice) => of_node(*node, notice)
+        EntryKind::World(event) => of_machine(event, nodes),
+        EntryKind::Notice(node, notice) => of_node(*node, notice)
             .or_else(|| of_group(*node, notice, plan))
             .or_else(|| of_resource(*node, notice, plan))
             .or_else(|| each(notice_resource(notice)?)),

@@ -7,7 +7,7 @@ use base::{
     GroupId, GroupState, NodeId, NodeSet, Notice, ProductEvent, ResourceState, StateChangeCause,
     Timestamp,
 };
-use lab_backend::log::{Entry, What, WorldEvent};
+use lab_backend::log::{Entry, EntryKind, WorldEvent};
 use lab_plan::Plan;
 use top::eventlog::{Level, level, notice_text};
 use top::rcm::model::CORE_GROUP;
@@ -100,26 +100,26 @@ impl Selector {
         let lost = self.follow(entry, plan);
         self.follow_votes(entry);
         let (source, mut sentence) = match (told, &entry.what) {
-            (Some(_), What::Notice(_, notice)) if is_detail(notice) => return None,
+            (Some(_), EntryKind::Notice(_, notice)) if is_detail(notice) => return None,
             (Some(told), _) => (Source::Story, told),
-            (None, What::Notice(node, notice)) => summary_only_sentence(*node, notice, plan)?,
-            (None, What::World(_)) => return None,
+            (None, EntryKind::Notice(node, notice)) => summary_only_sentence(*node, notice, plan)?,
+            (None, EntryKind::World(_)) => return None,
         };
-        if let What::Notice(node, _) = entry.what
+        if let EntryKind::Notice(node, _) = entry.what
             && self.is_retry(node, &sentence.say)
         {
             return None;
         }
         let id = match &entry.what {
-            What::Notice(_, notice) => notice.event_id(),
-            What::World(WorldEvent::ServiceEnded(_, why)) => {
+            EntryKind::Notice(_, notice) => notice.event_id(),
+            EntryKind::World(WorldEvent::ServiceEnded(_, why)) => {
                 sentence.say = format!("{}: {why}.", sentence.say.trim_end_matches('.'));
                 why.event_id()
             }
-            What::World(_) => None,
+            EntryKind::World(_) => None,
         };
         let form = forms::of(entry, &sentence.say, nodes, plan).or_else(|| match entry.what {
-            What::Notice(node, _) if !matches!(source, Source::Story) => {
+            EntryKind::Notice(node, _) if !matches!(source, Source::Story) => {
                 let text = sentence.say.strip_prefix(&plan.names.of_node(node))?;
                 Some(Form::new("", Subject::Node(node), text.strip_suffix('.')?))
             }
@@ -139,7 +139,7 @@ impl Selector {
 
     /// Tracks the nodes whose quorum is in doubt, and those that have none.
     fn follow_votes(&mut self, entry: &Entry) {
-        let What::Notice(node, notice) = &entry.what else {
+        let EntryKind::Notice(node, notice) = &entry.what else {
             return;
         };
         match notice {
@@ -176,7 +176,7 @@ impl Selector {
     /// Tracks where roles run; returns the roles that go down with a node in this entry.
     fn follow(&mut self, entry: &Entry, plan: &Plan) -> Vec<Subject> {
         let (node, keeps_guests) = match entry.what {
-            What::Notice(node, Notice::GroupState { group, state }) if group != CORE_GROUP => {
+            EntryKind::Notice(node, Notice::GroupState { group, state }) if group != CORE_GROUP => {
                 if matches!(state, GroupState::Online | GroupState::PartialOnline) {
                     self.running.insert(group, node);
                 } else if self.running.get(&group) == Some(&node) && !self.in_doubt.contains(node) {
@@ -184,12 +184,12 @@ impl Selector {
                 }
                 return Vec::new();
             }
-            What::World(WorldEvent::PowerOff(node) | WorldEvent::BugCheck(node, _)) => {
+            EntryKind::World(WorldEvent::PowerOff(node) | WorldEvent::BugCheck(node, _)) => {
                 (node, false)
             }
-            What::World(WorldEvent::ServiceEnded(node, _) | WorldEvent::ServiceKilled(node)) => {
-                (node, true)
-            }
+            EntryKind::World(
+                WorldEvent::ServiceEnded(node, _) | WorldEvent::ServiceKilled(node),
+            ) => (node, true),
             _ => return Vec::new(),
         };
         let is_guest = |group| Subject::Group(group).is_machine(plan);
@@ -274,7 +274,7 @@ fn is_product_trouble(event: ProductEvent) -> bool {
 /// Returns whether a shortened summary must keep an entry: it is an event of the lab, such as a
 /// fault, or is about quorum, or reports a failure.
 fn is_decisive(entry: &Entry, topic: Topic, id: Option<u16>) -> bool {
-    let What::Notice(_, notice) = &entry.what else {
+    let EntryKind::Notice(_, notice) = &entry.what else {
         return true;
     };
     match *notice {

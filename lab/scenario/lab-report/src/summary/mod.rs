@@ -16,7 +16,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use base::Timestamp;
-use lab_backend::log::{Entry, What, WorldEvent};
+use lab_backend::log::{Entry, EntryKind, WorldEvent};
 use lab_backend::millis::Millis;
 use lab_plan::Plan;
 use serde::Serialize;
@@ -134,7 +134,7 @@ fn failures(entries: &[Entry], report: &RunReport) -> Vec<Line> {
     let line = |(at, say, why): (Millis, String, Option<String>)| {
         // A failed scenario heals its faults at the same instant; list the failure before that.
         let is_later = |entry: &Entry| match entry.what {
-            What::World(WorldEvent::Healed(_)) => Millis::from(entry.at) >= at,
+            EntryKind::World(WorldEvent::Healed(_)) => Millis::from(entry.at) >= at,
             _ => Millis::from(entry.at) > at,
         };
         let topic = Topic::Failure;

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use base::{GroupId, NodeId, Notice, ProductEvent, ResourceId, ResourceState, Timestamp};
 use lab_backend::backend::Backend;
-use lab_backend::log::{Entry, What};
+use lab_backend::log::{Entry, EntryKind};
 
 /// How long a role counts as about to move after its next owner was chosen. The time is bounded
 /// because the move may be abandoned without a log entry.
@@ -28,7 +28,7 @@ pub(super) struct Decisions {
 impl Decisions {
     /// Processes the next entry of the log.
     pub(super) fn read(&mut self, entry: &Entry) {
-        let What::Notice(node, notice) = &entry.what else {
+        let EntryKind::Notice(node, notice) = &entry.what else {
             return;
         };
         match *notice {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use base::{DiskId, EntryName, NodeId, NodeState, Notice, ResourceId, ResourceState, Timestamp};
 use lab_backend::backend::Backend;
-use lab_backend::log::{Entry, HoldEvent, What, WorldEvent};
+use lab_backend::log::{Entry, EntryKind, HoldEvent, WorldEvent};
 use lab_backend::machines::hang_policy;
 use lab_backend::serving::is_reported_online;
 use lab_environment::net::Rule;
@@ -86,7 +86,7 @@ impl Detection {
             }
         };
         match &entry.what {
-            What::World(WorldEvent::Fault(id, fault)) => {
+            EntryKind::World(WorldEvent::Fault(id, fault)) => {
                 let fault_id = Some(*id).filter(|_| !matches!(fault, Fault::Machine(..)));
                 let times = detection_times(*fault, world);
                 times.iter().for_each(|it| add(fault_id, *it));
@@ -100,15 +100,17 @@ impl Detection {
                     }));
                 }
             }
-            What::World(WorldEvent::Healed(id)) => {
+            EntryKind::World(WorldEvent::Healed(id)) => {
                 self.undetected.retain(|it| it.fault != Some(*id));
                 self.recurring.retain(|it| it.fault != Some(*id));
                 self.lasting.retain(|it| it.fault != *id);
             }
-            What::World(WorldEvent::ServiceKilled(node) | WorldEvent::ServiceEnded(node, _)) => {
+            EntryKind::World(
+                WorldEvent::ServiceKilled(node) | WorldEvent::ServiceEnded(node, _),
+            ) => {
                 add(None, (Sign::Removed(*node), node_time(world)));
             }
-            What::World(WorldEvent::IoHold(node, disk, event)) => {
+            EntryKind::World(WorldEvent::IoHold(node, disk, event)) => {
                 let sign = Sign::Reaches(*node, *disk);
                 match event {
                     HoldEvent::Began(timer) => add(None, (sign, timer.time + disk_time(world))),
@@ -116,11 +118,11 @@ impl Detection {
                     HoldEvent::Expired => {}
                 }
             }
-            What::World(WorldEvent::BugCheck(node, _)) => {
+            EntryKind::World(WorldEvent::BugCheck(node, _)) => {
                 add(None, (Sign::Removed(*node), node_time(world)));
                 self.detect(|it| it == Sign::BugCheck(*node));
             }
-            What::Notice(node, Notice::EntryPointTimedOut { resource, .. }) => {
+            EntryKind::Notice(node, Notice::EntryPointTimedOut { resource, .. }) => {
                 // If its I/O is stuck, the resource cannot restart until the I/O completes or the
                 // watchdog stops the machine.
                 if world.scripts.stuck_on(*node).any(|it| it == *resource) {
@@ -128,10 +130,10 @@ impl Detection {
                 }
                 self.note_finding(*resource, *node);
             }
-            What::Notice(node, Notice::IsAliveFailed { resource }) => {
+            EntryKind::Notice(node, Notice::IsAliveFailed { resource }) => {
                 self.note_finding(*resource, *node)
             }
-            What::Notice(node, Notice::ResourceState { resource, to, .. }) => match to {
+            EntryKind::Notice(node, Notice::ResourceState { resource, to, .. }) => match to {
                 ResourceState::Failed => self.detect_failure(*resource, *node),
                 ResourceState::Online => self.recur(*resource, *node, entry.at),
                 _ => {}

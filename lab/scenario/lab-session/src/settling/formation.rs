@@ -2,7 +2,7 @@
 
 use base::{NodeState, Notice, Timestamp};
 use lab_backend::backend::Backend;
-use lab_backend::log::{Entry, What, WorldEvent};
+use lab_backend::log::{Entry, EntryKind, WorldEvent};
 use lab_backend::observation::authority;
 
 use super::{JOIN_TIME, QUIET};
@@ -19,10 +19,12 @@ impl Formation {
     /// Processes the next entry of the log.
     pub(super) fn read(&mut self, entry: &Entry) {
         match entry.what {
-            What::World(WorldEvent::BugCheck(..) | WorldEvent::PowerOff(_)) => {
+            EntryKind::World(WorldEvent::BugCheck(..) | WorldEvent::PowerOff(_)) => {
                 self.freed_at = Some(entry.at)
             }
-            What::Notice(_, Notice::Joined { formed: true, .. }) => self.formed_at = Some(entry.at),
+            EntryKind::Notice(_, Notice::Joined { formed: true, .. }) => {
+                self.formed_at = Some(entry.at)
+            }
             _ => {}
         }
     }

@@ -17,7 +17,7 @@ use std::time::Duration;
 use base::{InterfaceState, NodeSet, NodeStanding, NodeState, Notice, ResourceState, Timestamp};
 use lab_backend::backend::Backend;
 use lab_backend::checkers::is_active;
-use lab_backend::log::{Entry, What, WorldEvent};
+use lab_backend::log::{Entry, EntryKind, WorldEvent};
 use lab_backend::observation::Observer;
 use lab_environment::RunState;
 use lab_file::model::VirtualDiskState;
@@ -154,16 +154,16 @@ impl Settling {
 
     fn read_entry(&mut self, entry: &Entry, world: &dyn Backend) {
         let wait = match &entry.what {
-            What::World(WorldEvent::Healed(_)) => return self.repair(entry.at, world),
-            What::World(WorldEvent::ServiceStarted(node)) if self.stopped.contains(*node) => {
+            EntryKind::World(WorldEvent::Healed(_)) => return self.repair(entry.at, world),
+            EntryKind::World(WorldEvent::ServiceStarted(node)) if self.stopped.contains(*node) => {
                 self.stopped.remove(*node);
                 return self.repair(entry.at, world);
             }
-            What::World(WorldEvent::PowerOn(node)) => {
+            EntryKind::World(WorldEvent::PowerOn(node)) => {
                 self.stopped.remove(*node);
                 None
             }
-            What::World(
+            EntryKind::World(
                 event @ (WorldEvent::Fault(..) | WorldEvent::Asked(..) | WorldEvent::StopAsked(_)),
             ) => {
                 if let WorldEvent::StopAsked(node) = event {
@@ -172,8 +172,8 @@ impl Settling {
                 (self.disturbed_at, self.follows_repair) = (Some(entry.at), false);
                 Some(Duration::ZERO)
             }
-            What::World(_) => None,
-            What::Notice(_, notice) => activity(notice),
+            EntryKind::World(_) => None,
+            EntryKind::Notice(_, notice) => activity(notice),
         };
         if let Some(wait) = wait {
             self.extend(entry.at + wait, world);

@@ -6,7 +6,7 @@ use std::time::Duration;
 use base::{NodeId, NodeSet, Timestamp};
 use lab_backend::backend::Backend;
 use lab_backend::checkers::is_active;
-use lab_backend::log::{Entry, What, WorldEvent};
+use lab_backend::log::{Entry, EntryKind, WorldEvent};
 
 use super::{JOIN_TIME, Rest};
 
@@ -17,7 +17,7 @@ pub(super) struct Returns(BTreeMap<NodeId, (Timestamp, Rest)>);
 impl Returns {
     /// Processes the next entry of the log. `stopped` are the nodes that were asked to stop.
     pub(super) fn read(&mut self, entry: &Entry, stopped: NodeSet, world: &dyn Backend) {
-        let What::World(event) = &entry.what else {
+        let EntryKind::World(event) = &entry.what else {
             return;
         };
         let restart = |node| {

@@ -16,8 +16,9 @@ use lab_file::write::{Yaml, list, map, raw, text};
 use super::comment;
 use super::scenario::{in_listed_states, is, within};
 use crate::model::Model;
-use crate::notes::{NoteKind, some_of};
+use crate::notes::NoteKind;
 use crate::record::Problem;
+use base::some_of;
 use placement::Role;
 
 pub use clients::{OPERATOR, PlanClient, usual_port};

@@ -8,8 +8,8 @@ use lab_file::write::{Yaml, map, text};
 
 use super::placement::Role;
 use super::{Planner, expecting, for_each};
-use crate::notes::some_of;
 use crate::write::scenario::{act, is};
+use base::some_of;
 
 /// Up to this many virtual machines, each is migrated to each host.
 const FEW_GUESTS: usize = 8;

@@ -7,7 +7,7 @@ mod faults;
 use std::time::Duration;
 
 use base::{Notice, ResourceId, ResourceState, Timestamp};
-use lab_backend::log::{Entry, What, WorldEvent};
+use lab_backend::log::{Entry, EntryKind, WorldEvent};
 use lab_file::model::Lab;
 use lab_file::words::Context;
 use sim::swarm::{Act, ActKind, Swarm, SwarmPlan, run_kept};
@@ -90,7 +90,7 @@ fn check(lab: &Lab, fault: &Fault) -> Result<(), String> {
     if let Some(failure) = outcome.failure {
         return Err(failure.what);
     }
-    let is_fault = |it: &Entry| matches!(it.what, What::World(WorldEvent::Fault(..)));
+    let is_fault = |it: &Entry| matches!(it.what, EntryKind::World(WorldEvent::Fault(..)));
     let injected = world.log.entries().iter().position(is_fault);
     let mut later = world
         .log

@@ -17,7 +17,7 @@ use serde_json::json;
 
 use crate::terminal::exit::Exit;
 use crate::terminal::format::{Format, VerdictFormat};
-use crate::terminal::github::{self, Finding, Level};
+use crate::terminal::github::{self, Annotation, Level};
 use crate::terminal::output;
 use crate::terminal::output::files::{Folder, Origin};
 
@@ -28,7 +28,7 @@ pub(super) struct Printer {
     transcript: Transcript,
     /// The text and the annotations so far.
     text: String,
-    annotations: Vec<Finding>,
+    annotations: Vec<Annotation>,
 }
 
 impl Printer {
@@ -80,7 +80,7 @@ impl Printer {
             self.annotations.extend(failures);
         }
         for test in validation.host_tool.iter().flat_map(|it| &it.tests) {
-            let warning = |it| Finding {
+            let warning = |it| Annotation {
                 level: Level::Warning,
                 ..of_failure(test, it)
             };
@@ -139,8 +139,8 @@ fn create_log(folder: &Path) -> anyhow::Result<File> {
     Folder(folder).append(LOG)
 }
 
-fn of_failure(test: &TestResult, LunFailure { lun, failure }: &LunFailure) -> Finding {
-    Finding {
+fn of_failure(test: &TestResult, LunFailure { lun, failure }: &LunFailure) -> Annotation {
+    Annotation {
         level: if test.status == Status::Failed {
             Level::Error
         } else {
@@ -155,13 +155,13 @@ fn of_failure(test: &TestResult, LunFailure { lun, failure }: &LunFailure) -> Fi
     }
 }
 
-fn of_cause(cause: &Cause) -> Option<Finding> {
+fn of_cause(cause: &Cause) -> Option<Annotation> {
     let level = match cause.verdict {
         Verdict::Failed => Level::Error,
         Verdict::Inconclusive => Level::Warning,
         Verdict::Passed | Verdict::NotApplicable => return None,
     };
-    Some(Finding {
+    Some(Annotation {
         level,
         place: None,
         title: cause.cases.first()?.clone(),

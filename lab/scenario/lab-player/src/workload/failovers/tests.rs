@@ -56,7 +56,7 @@ impl Run {
         Timestamp::ZERO + Duration::from_secs(self.entries.len() as u64)
     }
 
-    fn log(&mut self, what: What) -> &mut Self {
+    fn log(&mut self, what: EntryKind) -> &mut Self {
         let at = self.now();
         self.entries.push(Entry { at, what });
         self
@@ -64,7 +64,7 @@ impl Run {
 
     fn goes_to(&mut self, to: NodeId) -> &mut Self {
         let (group, from, cause) = (self.role, None, StateChangeCause::Failover);
-        self.log(What::Notice(
+        self.log(EntryKind::Notice(
             to,
             Notice::GroupMoved {
                 group,
@@ -77,7 +77,7 @@ impl Run {
 
     fn state(&mut self, node: NodeId, to: ResourceState) -> &mut Self {
         let (resource, from, cause) = (self.program, ResourceState::Offline, Default::default());
-        self.log(What::Notice(
+        self.log(EntryKind::Notice(
             node,
             Notice::ResourceState {
                 resource,
@@ -94,7 +94,7 @@ impl Run {
 
     fn writes(&mut self) -> &mut Self {
         self.writes.push(self.now());
-        self.log(What::World(WorldEvent::Step(String::new())))
+        self.log(EntryKind::World(WorldEvent::Step(String::new())))
     }
 
     fn fault(&mut self, fault: Fault) -> &mut Self {
@@ -111,12 +111,12 @@ impl Run {
             is_fault: true,
             step,
         });
-        self.log(What::World(WorldEvent::Fault(id, fault)))
+        self.log(EntryKind::World(WorldEvent::Fault(id, fault)))
     }
 
     fn heals(&mut self) -> &mut Self {
         let id = FaultId(self.steps.len() as u64 - 1);
-        self.log(What::World(WorldEvent::Healed(id)))
+        self.log(EntryKind::World(WorldEvent::Healed(id)))
     }
 
     fn failovers(&self) -> Failovers {
@@ -237,7 +237,7 @@ fn the_cause_is_the_fault_that_hit_the_owner_whatever_came_before_or_after() {
     assert_eq!(run.fault(off(N1)).starts(N2).cause(), None);
     // The owner is hit again before the server has started anywhere.
     run.fault(off(N2))
-        .log(What::World(WorldEvent::PowerOff(N2)))
+        .log(EntryKind::World(WorldEvent::PowerOff(N2)))
         .heals();
     run.fault(Fault::Machine(N2, MachineFault::Crash));
     assert_eq!(run.goes_to(N3).starts(N3).cause(), Some(text(off(N2))));

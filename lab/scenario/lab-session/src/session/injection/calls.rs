@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use base::{EntryName, EntryResult, NodeId, Notice, ResourceId, ResourceState, Timestamp};
 use lab_backend::backend::Backend;
-use lab_backend::log::{Entry, What, WorldEvent};
+use lab_backend::log::{Entry, EntryKind, WorldEvent};
 use lab_backend::words::fault_text;
 use lab_environment::script::{Behaviour, Scope};
 use lab_environment::{Fault, FaultId};
@@ -94,8 +94,7 @@ impl Probe {
         let mut is_healed = false;
         for entry in entries.iter().skip(first) {
             self.poll_until(entry.at, world);
-            is_healed =
-                matches!(entry.what, What::World(WorldEvent::Healed(id)) if self.id == Some(id));
+            is_healed = matches!(entry.what, EntryKind::World(WorldEvent::Healed(id)) if self.id == Some(id));
             if is_healed {
                 break;
             }
@@ -114,9 +113,9 @@ impl Probe {
 
     fn read_entry(&mut self, entry: &Entry) {
         let (node, notice) = match &entry.what {
-            What::Notice(node, notice) if self.covers(*node) => (*node, notice),
-            What::World(WorldEvent::Fault(id, _)) => return self.id = self.id.or(Some(*id)),
-            What::World(
+            EntryKind::Notice(node, notice) if self.covers(*node) => (*node, notice),
+            EntryKind::World(WorldEvent::Fault(id, _)) => return self.id = self.id.or(Some(*id)),
+            EntryKind::World(
                 WorldEvent::PowerOff(node)
                 | WorldEvent::BugCheck(node, _)
                 | WorldEvent::Frozen(node)

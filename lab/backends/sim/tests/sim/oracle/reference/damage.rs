@@ -7,7 +7,7 @@ use base::{
     EntryName, NodeId, NodeSet, Notice, ProductEvent, ResourceId, ResourceState, Timestamp,
 };
 use lab_backend::LabState;
-use lab_backend::log::{What, WorldEvent};
+use lab_backend::log::{EntryKind, WorldEvent};
 use lab_environment::net::Rule;
 use lab_environment::products::ProductFault;
 use lab_environment::script::{Behaviour, Scope};
@@ -48,26 +48,26 @@ impl Damage {
                 self.impaired_at = Some(entry.at);
             }
             match &entry.what {
-                What::World(WorldEvent::Fault(id, fault)) => self.begin(*id, *fault, world),
-                What::World(WorldEvent::Healed(id)) => {
+                EntryKind::World(WorldEvent::Fault(id, fault)) => self.begin(*id, *fault, world),
+                EntryKind::World(WorldEvent::Healed(id)) => {
                     self.in_force.retain(|it| it.0 != *id);
                     self.recoveries += 1;
                     self.returns += 1;
                 }
-                What::World(WorldEvent::ServiceStarted(node)) => {
+                EntryKind::World(WorldEvent::ServiceStarted(node)) => {
                     self.recoveries += 1;
                     self.returns += u32::from(!self.switched_on.contains(*node));
                     self.switched_on.remove(*node);
                 }
-                What::World(WorldEvent::PowerOff(node) | WorldEvent::BugCheck(node, _)) => {
+                EntryKind::World(WorldEvent::PowerOff(node) | WorldEvent::BugCheck(node, _)) => {
                     self.off_at.insert(*node, entry.at);
                 }
-                What::World(WorldEvent::PowerOn(node))
+                EntryKind::World(WorldEvent::PowerOn(node))
                     if self.off_at.get(node) < Some(&entry.at) =>
                 {
                     self.switched_on.insert(*node)
                 }
-                What::Notice(
+                EntryKind::Notice(
                     _,
                     Notice::OfProduct {
                         resource,
@@ -77,7 +77,7 @@ impl Damage {
                     self.ready_at
                         .insert(*resource, entry.at + world.plan.times.guest_boot);
                 }
-                What::Notice(
+                EntryKind::Notice(
                     _,
                     Notice::ResourceState {
                         resource,
@@ -91,8 +91,8 @@ impl Damage {
                         entry.at + world.plan.times.database_recovery - Duration::from_millis(1),
                     );
                 }
-                What::World(_) => {}
-                What::Notice(node, notice) => self.note_call(*node, notice),
+                EntryKind::World(_) => {}
+                EntryKind::Notice(node, notice) => self.note_call(*node, notice),
             }
         }
         self.read = world.log.entries().len();
