@@ -169,8 +169,11 @@ fn attempt(case: &Case, generation: Generation, factory: &dyn Factory) -> Result
         trial.seen();
     }
     let asserted = trial.assertions() > 0;
-    let (times, mut notes, intended) = (trial.times, trial.notes, trial.intended);
-    let (differences, nodes) = (trial.differences, trial.on_nodes);
+    let times = trial.times;
+    let mut notes = trial.notes;
+    let intended = trial.intended;
+    let differences = trial.differences;
+    let nodes = trial.on_nodes;
     let timeline = trial.timeline;
     let mut measurement = trial.headline.into_measurement();
     let failed = matches!(ended, Err(Stop::Failed(_)));

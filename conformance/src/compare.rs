@@ -110,7 +110,8 @@ impl Earlier {
             return Err("not all of its shards had finished".to_owned());
         }
         if json.get("reports").is_none() {
-            let (version, date) = (&json["version"], &json["date"]);
+            let version = &json["version"];
+            let date = &json["date"];
             json = serde_json::json!({ "version": version, "date": date, "reports": [json] });
         }
         let mut earlier: Self = serde_json::from_value(json).map_err(damaged)?;
@@ -221,7 +222,8 @@ impl Subject {
     }
 
     fn compare(&self, report: &mut Report) -> Comparison {
-        let (earlier, mut found) = (self.runs(report.releases().len()), Comparison::default());
+        let earlier = self.runs(report.releases().len());
+        let mut found = Comparison::default();
         let count = earlier.by_case.len();
         let rows = report.cases.iter();
         let paired = rows.map(|it| earlier.find(&it.case, it.generation.as_deref()).cloned());
@@ -270,7 +272,9 @@ impl Comparison {
             self.times += 1;
             let error = now.error_ms.saturating_add(was.error_ms);
             if is_slower(seconds(now.ms), seconds(was.ms), seconds(error)) {
-                let (what, now, was) = (&now.what, now.with_error(), was.with_error());
+                let what = &now.what;
+                let now = now.with_error();
+                let was = was.with_error();
                 self.slower
                     .push(format!("{name}: {what} after {now}, before {was}"));
             }

@@ -155,7 +155,8 @@ impl Resumed {
 
 impl fmt::Display for Resumed {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (count, saved) = (self.runs.len(), &self.saved);
+        let count = self.runs.len();
+        let saved = &self.saved;
         write!(
             f,
             "{count} of the results came from an interrupted run (saved {saved})"
@@ -208,7 +209,8 @@ impl Report {
         for one in kept {
             let (case, generation) = one.run()?;
             let known = all.get(&case).ok_or_else(|| UnknownRun::of(one))?;
-            let (key, row) = ((&known.id, generation), one.row(known, generation));
+            let key = (&known.id, generation);
+            let row = one.row(known, generation);
             if rows.get(&key).is_none_or(|it| it.verdict < row.verdict) {
                 rows.insert(key, row);
             }

@@ -136,7 +136,8 @@ fn two_quorums(seen: &Observation) -> Option<(Invariant, String)> {
 fn strays(seen: &Observation) -> impl Iterator<Item = String> {
     seen.groups.values().flat_map(|group| {
         group.resources.iter().filter_map(|(name, resource)| {
-            let (node, owner) = (resource.running_on.first()?, group.owner.as_ref()?);
+            let node = resource.running_on.first()?;
+            let owner = group.owner.as_ref()?;
             let state = resource.state;
             let is_stopped = matches!(state, ResourceState::Offline | ResourceState::Failed);
             (resource.running_on.len() == 1 && (is_stopped || node != owner)).then(|| {

@@ -145,7 +145,8 @@ impl Report {
     /// Says what a run on a real cluster has and has not tested.
     fn scope(&self) -> String {
         let ran = |row: &&Row| matches!(row.verdict, Verdict::Passed | Verdict::Failed);
-        let (mut tested, mut untested) = (Vec::new(), vec!["your own roles"]);
+        let mut tested = Vec::new();
+        let mut untested = vec!["your own roles"];
         for (subject, components) in SCOPE {
             let has_run = self.cases.iter().filter(ran).any(|it| {
                 components.contains(&it.component()) || components.contains(&it.case.as_str())

@@ -133,7 +133,8 @@ mod tests {
 
     #[test]
     fn a_filter_that_is_in_no_id_ignores_case_and_hyphens_and_matches_titles() {
-        let (exact, loose) = (ids("looks-alive"), ids("LooksAlive"));
+        let exact = ids("looks-alive");
+        let loose = ids("LooksAlive");
         assert!(
             exact
                 .iter()

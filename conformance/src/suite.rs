@@ -95,7 +95,8 @@ pub fn run_with_progress(
     let subject = factory.name();
     let has_releases = factory.cluster().is_none_or(|it| it.is_windows);
     let trials = selection.runs().into_iter().map(|(case, generation)| {
-        let (rows, factory) = (Arc::clone(&rows), Arc::clone(&factory));
+        let rows = Arc::clone(&rows);
+        let factory = Arc::clone(&factory);
         let heard = Arc::clone(heard);
         let name = match has_releases {
             true => format!("{} {generation}", case.id),

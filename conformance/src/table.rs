@@ -193,7 +193,8 @@ impl fmt::Display for Table {
             unchecked_line(subject, names).map_or(Ok(()), |line| write!(f, "\n{line}"))?;
         }
         let differing = self.cases.iter().filter(|it| it.differs()).count();
-        let (cases, verdict) = (self.cases.len(), self.verdict);
+        let cases = self.cases.len();
+        let verdict = self.verdict;
         write!(
             f,
             "\n{cases} cases, {differing} with different verdicts: {verdict}{}",

@@ -228,7 +228,8 @@ fn fail(seen: &mut Observation) {
     let program = group.resources.get_mut("prog").unwrap();
     program.state = ResourceState::Failed;
     program.running_on.clear();
-    let (at, node) = (seen.at, "n1".into());
+    let at = seen.at;
+    let node = "n1".into();
     let notice = Notice::IsAliveFailed {
         resource: ResourceId(7),
     };

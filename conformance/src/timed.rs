@@ -119,10 +119,14 @@ impl Timed {
 
 impl fmt::Display for Timed {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (what, ms, error_ms) = (&self.what, self.ms, self.error_ms);
+        let what = &self.what;
+        let ms = self.ms;
+        let error_ms = self.error_ms;
         write!(f, "    {what} after {ms} ms ± {error_ms} ms")?;
         if let Some(bound) = &self.bound {
-            let (least, most, from) = (bound.least_ms, bound.most_ms, &bound.from);
+            let least = bound.least_ms;
+            let most = bound.most_ms;
+            let from = &bound.from;
             write!(f, "\n        bound:     {least} to {most} ms ({from})")?;
         }
         match self.predicted_ms {

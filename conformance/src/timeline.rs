@@ -104,7 +104,8 @@ impl Timeline {
     fn enter(&mut self, name: &str, (health, text): (Health, String)) {
         let from = self.end;
         if self.lanes.len() < ITEMS_MAX && self.lanes.iter().all(|it| it.name != name) {
-            let (name, periods) = (name.to_owned(), Vec::new());
+            let name = name.to_owned();
+            let periods = Vec::new();
             self.lanes.push(Lane { name, periods });
         }
         if let Some(Lane { periods, .. }) = self.lanes.iter_mut().find(|it| it.name == name) {

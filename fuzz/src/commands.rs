@@ -128,7 +128,8 @@ fn check_registrations(target: &mut Target<MemoryStore>, nexus: scsi::NexusId) {
         }
         None
     };
-    let (keys, status) = (read(InAction::ReadKeys), read(InAction::ReadFullStatus));
+    let keys = read(InAction::ReadKeys);
+    let status = read(InAction::ReadFullStatus);
     if let (Some(keys), Some(status)) = (keys, status) {
         let keys = Keys::parse(&keys).expect("well formed");
         let status = FullStatus::parse(&status).expect("well formed");

@@ -81,7 +81,8 @@ fn relink(path: &str, text: &str, address: Option<&str>) -> String {
     let up = "../".repeat(page_of(path).map_or(0, |it| it.matches('/').count()));
     let all = links(text);
     let relink_line = |(number, line): (usize, &str)| {
-        let (mut done, mut rest) = (String::new(), line);
+        let mut done = String::new();
+        let mut rest = line;
         for (_, target) in all.iter().filter(|(line, _)| *line == number) {
             let Some((before, after)) = rest.split_once(&format!("]({target}")) else {
                 continue;

@@ -9,7 +9,8 @@ pub(crate) const HINT: &str = "set LOOKSALIVE_REPOSITORY to the repository's add
 pub(crate) fn address() -> Option<String> {
     let text = |name| variable(name)?.into_string().ok();
     let of_workflow = || {
-        let (server, name) = (text("GITHUB_SERVER_URL")?, text("GITHUB_REPOSITORY")?);
+        let server = text("GITHUB_SERVER_URL")?;
+        let name = text("GITHUB_REPOSITORY")?;
         Some(format!("{server}/{name}"))
     };
     let address = text("LOOKSALIVE_REPOSITORY").or_else(of_workflow)?;

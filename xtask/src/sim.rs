@@ -93,7 +93,8 @@ fn printed(swarm: &mut Command) -> Result<String> {
 /// Compares two runs of the same seeds, and returns a sentence for the log.
 fn verdict(one: &str, two: &str, known: &[Known]) -> Result<String> {
     let read = |text| serde_json::from_str::<Swarm>(text).context("read the output of swarm");
-    let (one, two) = (read(one)?, read(two)?);
+    let one = read(one)?;
+    let two = read(two)?;
     if one.traces.is_empty() || one.traces.len() as u64 != one.seeds {
         bail!(
             "asked for {} seeds, got {} traces: nothing was proven",

@@ -38,7 +38,8 @@ pub(crate) fn command(args: &[String]) -> Result<()> {
 pub(crate) fn make(folder: &Path, rust: Option<&Path>) -> Result<Site> {
     let folder = std::path::absolute(folder)?;
     fs::create_dir_all(&folder).with_context(|| format!("make {}", folder.display()))?;
-    let (page, module) = (folder.join("index.html"), folder.join("looksalive.wasm.gz"));
+    let page = folder.join("index.html");
+    let module = folder.join("looksalive.wasm.gz");
     build(rust, &module)?;
     // `--workspace` selects the same features as the test build, so nothing is compiled again.
     program::run(
@@ -56,10 +57,8 @@ pub(crate) fn make(folder: &Path, rust: Option<&Path>) -> Result<Site> {
 /// the PATH.
 fn build(rust: Option<&Path>, module: &Path) -> Result<()> {
     let tool = |name: &str| rust.map_or(PathBuf::from(name), |folder| folder.join(name));
-    let (rustc, cargo) = (
-        tool("rustc").display().to_string(),
-        tool("cargo").display().to_string(),
-    );
+    let rustc = tool("rustc").display().to_string();
+    let cargo = tool("cargo").display().to_string();
     if !program::has_target(&rustc, TARGET)? {
         bail!(
             "this toolchain does not build for {TARGET}. Add it with `rustup target add \

@@ -16,7 +16,8 @@ impl Tree {
     /// Reads all files below the workspace root, except those that `.gitignore` names.
     pub(crate) fn of_workspace() -> Result<Self> {
         // To an empty repository every file is new, also in an archive that is no checkout.
-        let (root, empty) = (root(), tempfile::tempdir()?);
+        let root = root();
+        let empty = tempfile::tempdir()?;
         let repository = format!("--git-dir={}", empty.path().display());
         git(empty.path(), &[&repository, "init", "--bare"])?;
         let ignored = "--exclude-per-directory=.gitignore";

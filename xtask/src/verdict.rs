@@ -49,7 +49,8 @@ impl std::error::Error for Skip {}
 
 /// Combines the results of a task's checks. A failure takes precedence over a skip.
 pub(crate) fn combine(checks: Vec<(String, Verdict)>) -> Result<()> {
-    let (mut failed, mut reasons) = (Vec::new(), Vec::new());
+    let mut failed = Vec::new();
+    let mut reasons = Vec::new();
     for (name, verdict) in checks {
         match verdict {
             Verdict::Passed => {}

@@ -15,7 +15,8 @@ pub(super) fn cases() -> Vec<Case> {
     let cells = TYPES.into_iter().flat_map(|kind| {
         ROLES.into_iter().flat_map(move |role| {
             [false, true].map(|writes| {
-                let (verb, who) = (if writes { "writes" } else { "reads" }, role.word());
+                let verb = if writes { "writes" } else { "reads" };
+                let who = role.word();
                 let id = format!("access/type-{kind}-the-{who}-{verb}");
                 let title = format!("The {who} {verb} as {} says", type_text(kind));
                 Case::new(id, title, SECTION, move |bench| {

@@ -72,7 +72,8 @@ impl Accounts {
         index: usize,
         (isid, qualifier): (u32, u16),
     ) -> Login {
-        let (initiator, in_address) = (self.name(index), address.credentials.as_ref());
+        let initiator = self.name(index);
+        let in_address = address.credentials.as_ref();
         let secret = self.secrets.get(index).or(self.secrets.last());
         let user = self.users.get(index).or(self.users.last());
         let user = user

@@ -309,7 +309,9 @@ impl<'a> Bench<'a> {
                 .collect::<Vec<_>>()
                 .join(", "),
         };
-        let (word, heard_text, wanted_text) = (role.word(), list(&heard), list(wanted));
+        let word = role.word();
+        let heard_text = list(&heard);
+        let wanted_text = list(wanted);
         self.check(
             &format!("the {word} gets {heard_text} instead of {wanted_text}"),
             heard == wanted,
@@ -330,7 +332,8 @@ impl<'a> Bench<'a> {
             &format!("the keys are {told} instead of {}", keys_text(&keys)),
             state.keys == keys,
         )?;
-        let (told, wanted) = (held_text(state.held), held_text(held));
+        let told = held_text(state.held);
+        let wanted = held_text(held);
         self.check(
             &format!("the reservation is {told} instead of {wanted}"),
             state.held == held,

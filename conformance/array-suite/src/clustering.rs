@@ -116,7 +116,8 @@ fn leave(bench: &mut Bench<'_>, role: Role) -> Result<(), Stop> {
 }
 
 fn two(bench: &mut Bench<'_>) -> Result<(), Stop> {
-    let (one, other) = (Role::Holder, Role::Registrant);
+    let one = Role::Holder;
+    let other = Role::Registrant;
     take(bench, one)?;
     writes(bench, one, Want::Good)?;
     writes(bench, other, Want::Conflict)?;
@@ -130,7 +131,9 @@ fn two(bench: &mut Bench<'_>) -> Result<(), Stop> {
 }
 
 fn three(bench: &mut Bench<'_>) -> Result<(), Stop> {
-    let (one, second, third) = (Role::Holder, Role::Registrant, Role::Outsider);
+    let one = Role::Holder;
+    let second = Role::Registrant;
+    let third = Role::Outsider;
     take(bench, one)?;
     challenge(bench, second, one)?;
     challenge(bench, third, second)?;
@@ -150,7 +153,8 @@ fn three(bench: &mut Bench<'_>) -> Result<(), Stop> {
 }
 
 fn defence(bench: &mut Bench<'_>) -> Result<(), Stop> {
-    let (owner, challenger) = (Role::Holder, Role::Registrant);
+    let owner = Role::Holder;
+    let challenger = Role::Registrant;
     take(bench, owner)?;
     challenge(bench, challenger, owner)?;
     let key = owner.key();
@@ -174,7 +178,8 @@ fn clean_up(bench: &mut Bench<'_>) -> Result<(), Stop> {
 }
 
 fn change_of_key(bench: &mut Bench<'_>) -> Result<(), Stop> {
-    let (old, new) = (Role::Holder.key(), Role::Registrant.key());
+    let old = Role::Holder.key();
+    let new = Role::Registrant.key();
     bench.out(
         Role::Holder,
         &Out::new(REGISTER_AND_IGNORE, 0, old),

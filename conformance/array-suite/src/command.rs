@@ -63,7 +63,8 @@ impl Command {
         if let Ok(block) = u32::try_from(block) {
             return Self::read(block, count, block_bytes);
         }
-        let (block, blocks) = (block.to_be_bytes(), u32::from(count).to_be_bytes());
+        let block = block.to_be_bytes();
+        let blocks = u32::from(count).to_be_bytes();
         let cdb = [&[0x88, 0], &block[..], &blocks, &[0, 0]].concat();
         Self::reading(&cdb, usize::from(count) * block_bytes)
     }
@@ -108,7 +109,8 @@ impl Command {
 }
 
 fn transfer(code: u8, block: u32, count: u16) -> [u8; 10] {
-    let ([a, b, c, d], [high, low]) = (block.to_be_bytes(), count.to_be_bytes());
+    let [a, b, c, d] = block.to_be_bytes();
+    let [high, low] = count.to_be_bytes();
     [code, 0, a, b, c, d, 0, high, low, 0]
 }
 

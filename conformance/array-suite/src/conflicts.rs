@@ -105,7 +105,8 @@ pub(super) fn cases() -> Vec<Case> {
         })
     });
     let under_legacy = lines.iter().map(|line| {
-        let (id, line) = (format!("conflict/spc-2-{}", line.name), line.clone());
+        let id = format!("conflict/spc-2-{}", line.name);
+        let line = line.clone();
         let title = format!(
             "{} while another holds RESERVE of SPC-2",
             line.name.replace('-', " ")
@@ -135,7 +136,8 @@ impl Case {
 
 fn under_type(line: Line, kind: u8, cell: char) -> Case {
     let id = format!("conflict/type-{kind}-{}", line.name);
-    let (name, words) = (line.name.replace('-', " "), type_text(kind));
+    let name = line.name.replace('-', " ");
+    let words = type_text(kind);
     let title = format!("{name} of outsider, registrant and holder under {words}");
     let section = if is_inferred(&line.name) {
         UNSOURCED

@@ -100,7 +100,8 @@ fn causes(rows: &[Row]) -> Vec<Cause> {
     let mut causes: Vec<(String, Cause)> = Vec::new();
     for row in rows.iter().filter(|row| row.verdict != Verdict::Passed) {
         let why = reason(row);
-        let (verdict, key) = (row.verdict, cause_of(&why));
+        let verdict = row.verdict;
+        let key = cause_of(&why);
         let mut known = causes.iter_mut();
         match known.find(|(of, cause)| *of == key && cause.verdict == verdict) {
             Some((_, cause)) => cause.cases.push(row.case.clone()),
@@ -164,7 +165,9 @@ fn behaviour(id: &str) -> String {
 
 impl fmt::Display for Cause {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (verdict, why, count) = (self.verdict, &self.why, self.cases.len());
+        let verdict = self.verdict;
+        let why = &self.why;
+        let count = self.cases.len();
         let plural = if count == 1 { "" } else { "s" };
         write!(f, "{verdict}, {count} case{plural}: {why}")?;
         if verdict == Verdict::NotApplicable {
@@ -197,7 +200,8 @@ impl fmt::Display for Findings {
         let labels = ["passed", "failed", "inconclusive", "not applicable"];
         let counts = labels.map(|it| format!("{} {it}", report.counts.get(it).unwrap_or(&0)));
         writeln!(f, "SPC cases: {}", counts.join(", "))?;
-        let (runs, subject) = (report.cases.len(), &report.subject);
+        let runs = report.cases.len();
+        let subject = &report.subject;
         write!(f, "{runs} runs on {subject}: {}", report.verdict)?;
         self.reason.map_or(Ok(()), |it| write!(f, "; {it}"))
     }

@@ -113,7 +113,8 @@ impl Host {
     /// Sends a command, and repeats it as a disk driver does: after a unit attention, and for a
     /// while when the LUN is busy.
     pub(super) fn send(&mut self, command: &Command) -> Result<Answer, String> {
-        let (start, mut attentions) = (Instant::now(), 0);
+        let start = Instant::now();
+        let mut attentions = 0;
         loop {
             let reply = self.send_once(command)?;
             if matches!(reply.sense, Some((UNIT_ATTENTION, _))) && attentions < ATTENTIONS_MAX {
@@ -127,7 +128,9 @@ impl Host {
     }
 
     fn send_once(&mut self, command: &Command) -> Result<Answer, String> {
-        let (cdb, data_out, sent) = (&command.cdb, &command.data_out, Instant::now());
+        let cdb = &command.cdb;
+        let data_out = &command.data_out;
+        let sent = Instant::now();
         let reply = self.port.send(cdb, data_out, command.data_in_max);
         let transcript = &self.options.transcript;
         transcript.exchange(&self.name, (cdb, data_out), reply.as_ref(), sent);

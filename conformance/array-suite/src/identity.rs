@@ -16,7 +16,8 @@ pub(super) struct Designator {
 impl Designator {
     /// Parses the designators in the data of page 83h.
     pub(super) fn parse(page: &[u8]) -> Vec<Self> {
-        let (mut rest, mut found) = (payload(page), Vec::new());
+        let mut rest = payload(page);
+        let mut found = Vec::new();
         while let [_, second, _, length, after @ ..] = rest {
             let (bytes, next) = after.split_at(usize::from(*length).min(after.len()));
             found.push(Self {

@@ -356,7 +356,8 @@ impl Initiator {
 
     /// Returns the initiator port name: iSCSI name and session identifier.
     pub(super) fn port_name(&self) -> String {
-        let (name, isid) = (&self.login.initiator, self.login.isid);
+        let name = &self.login.initiator;
+        let isid = self.login.isid;
         format!("{name},i,0x80{isid:06x}{:04x}", self.login.qualifier)
     }
 

@@ -57,7 +57,8 @@ pub(super) fn connect(
     (addresses, accounts): (&[Address], &Accounts),
     options: &Options,
 ) -> Result<Vec<Lun>, Unreachable> {
-    let (mut sessions, mut identities) = (Vec::new(), Vec::new());
+    let mut sessions = Vec::new();
+    let mut identities = Vec::new();
     for (index, address) in (0..).zip(addresses) {
         let open = |host| Session::first(library, address, accounts, (host, index));
         let all: Result<Vec<_>, _> = (0..accounts.count()).map(open).collect();
@@ -67,7 +68,8 @@ pub(super) fn connect(
         sessions.push(all);
     }
     let is_one_lun = |one: usize, two: usize| {
-        let (a, b) = (&addresses[one], &addresses[two]);
+        let a = &addresses[one];
+        let b = &addresses[two];
         (&a.target, a.lun) == (&b.target, b.lun) || identities[one].overlaps(&identities[two])
     };
     let lun = |group: Vec<usize>| {

@@ -70,7 +70,8 @@ pub(super) fn cases() -> Vec<Case> {
 }
 
 fn type_ignored(bench: &mut Bench<'_>) -> Result<(), Stop> {
-    let (holder, other) = (Role::Holder.key(), Role::Registrant.key());
+    let holder = Role::Holder.key();
+    let other = Role::Registrant.key();
     for kind in [0_u8, 2, 15] {
         bench.clean()?;
         bench.arrange(Some(5))?;
@@ -84,7 +85,8 @@ fn type_ignored(bench: &mut Bench<'_>) -> Result<(), Stop> {
 
 fn bad_type(bench: &mut Bench<'_>) -> Result<(), Stop> {
     bench.arrange(Some(5))?;
-    let (holder, other) = (Role::Holder.key(), Role::Registrant.key());
+    let holder = Role::Holder.key();
+    let other = Role::Registrant.key();
     for kind in [0_u8, 2, 4, 9, 15] {
         let out = Out::new(PREEMPT, other, holder).of_type(kind);
         bench.out(Role::Registrant, &out, Want::Illegal(INVALID_FIELD_IN_CDB))?;
@@ -105,7 +107,8 @@ fn shared_key(bench: &mut Bench<'_>) -> Result<(), Stop> {
 
 fn race(bench: &mut Bench<'_>) -> Result<(), Stop> {
     bench.arrange(Some(5))?;
-    let (holder, other) = (Role::Holder.key(), Role::Registrant.key());
+    let holder = Role::Holder.key();
+    let other = Role::Registrant.key();
     let first = Out::new(PREEMPT, other, holder).of_type(5);
     bench.out(Role::Registrant, &first, Want::Good)?;
     bench.assert_attentions(Role::Holder, &[REGISTRATIONS_PREEMPTED])?;
@@ -116,7 +119,8 @@ fn race(bench: &mut Bench<'_>) -> Result<(), Stop> {
 
 fn victim_goes_on(bench: &mut Bench<'_>) -> Result<(), Stop> {
     bench.arrange(Some(5))?;
-    let (holder, other) = (Role::Holder.key(), Role::Registrant.key());
+    let holder = Role::Holder.key();
+    let other = Role::Registrant.key();
     bench.out(
         Role::Registrant,
         &Out::new(PREEMPT, other, holder).of_type(5),
@@ -132,7 +136,8 @@ fn victim_goes_on(bench: &mut Bench<'_>) -> Result<(), Stop> {
 
 fn abort_without(bench: &mut Bench<'_>) -> Result<(), Stop> {
     bench.arrange(None)?;
-    let (holder, other) = (Role::Holder.key(), Role::Registrant.key());
+    let holder = Role::Holder.key();
+    let other = Role::Registrant.key();
     bench.out(
         Role::Holder,
         &Out::new(PREEMPT_AND_ABORT, holder, other),
@@ -168,7 +173,8 @@ fn same_type(bench: &mut Bench<'_>, kind: u8) -> Result<(), Stop> {
 fn new_type(bench: &mut Bench<'_>, kind: u8) -> Result<(), Stop> {
     let new = super::action::other_type(kind);
     take_over(bench, kind, new)?;
-    let (taker, third) = (Role::Registrant.key(), Role::Outsider.key());
+    let taker = Role::Registrant.key();
+    let third = Role::Outsider.key();
     bench.assert_attentions(Role::Holder, &[REGISTRATIONS_PREEMPTED])?;
     bench.assert_attentions(Role::Registrant, &[])?;
     if is_all(kind) {

@@ -207,7 +207,8 @@ fn unregistered(bench: &mut Bench<'_>) -> Result<(), Stop> {
 }
 
 fn counted(bench: &mut Bench<'_>) -> Result<(), Stop> {
-    let (key, other) = (Role::Holder.key(), Role::Registrant.key());
+    let key = Role::Holder.key();
+    let other = Role::Registrant.key();
     let steps = [
         ("REGISTER", Out::new(REGISTER, 0, key), 1, Want::Good),
         (

@@ -102,6 +102,7 @@ fn refused(bench: &mut Bench<'_>, wrong: Wrong) -> Result<(), Stop> {
     }
     let answer = bench.actor(Role::Holder).register_and_move(5, &it)?;
     bench.expect("the move", &answer, want)?;
-    let (holder, other) = (Role::Holder.key(), Role::Registrant.key());
+    let holder = Role::Holder.key();
+    let other = Role::Registrant.key();
     bench.assert_state(&[holder, other], Some((holder, 5)))
 }

@@ -282,7 +282,8 @@ fn full_status(bench: &mut Bench<'_>) -> Result<(), Stop> {
             let one = list.iter().find(|one| one.key == role.key());
             let one = one.ok_or_else(|| Stop::Failed(format!("no {}", role.word())))?;
             let holds = role == Role::Holder || is_all(kind);
-            let (who, id) = (role.word(), bench.actor(role).transport_id());
+            let who = role.word();
+            let id = bench.actor(role).transport_id();
             bench.check(
                 &format!("READ FULL STATUS has a wrong R_HOLDER for the {who}"),
                 one.holds == holds,

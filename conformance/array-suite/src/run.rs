@@ -72,7 +72,8 @@ pub fn run_cases(
     windows: Option<Validation>,
     (options, announce): (&Options, Announce<'_>),
 ) -> Result<Findings, Unreachable> {
-    let (cases, addresses) = (chosen(filter), std::slice::from_ref(address));
+    let cases = chosen(filter);
+    let addresses = std::slice::from_ref(address);
     let mut array = Array {
         address: address.clone(),
         accounts: accounts.clone(),
@@ -81,7 +82,8 @@ pub fn run_cases(
         scratch: Err(READ_ONLY.to_owned()),
         may_clear_foreign_keys: false,
     };
-    let (mut rows, mut protection) = (None, Protection::default());
+    let mut rows = None;
+    let mut protection = Protection::default();
     if let Ok(library) = &array.library {
         let mut luns = iscsi::connect(library, (addresses, accounts), options)?;
         if options.may_write && cases.iter().any(|case| case.harm != Harm::None) {
@@ -116,7 +118,8 @@ const READ_ONLY: &str = "it registers keys and writes a block: allow that with -
 const PROGRESS: Duration = Duration::from_secs(20);
 
 fn run_all(cases: &[Case], array: &Array, announce: Announce<'_>) -> Vec<Row> {
-    let (mut rows, mut printed_at) = (Vec::new(), Instant::now());
+    let mut rows = Vec::new();
+    let mut printed_at = Instant::now();
     let mut earlier = Earlier::default();
     for case in cases {
         if array.options.interrupt.load(Ordering::SeqCst) {

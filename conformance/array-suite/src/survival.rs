@@ -63,7 +63,8 @@ pub(super) fn cases() -> Vec<Case> {
         let case = Case::new(id, title, SECTION, move |bench| {
             bench.arrange(Some(5))?;
             reset(bench, function)?;
-            let (holder, other) = (Role::Holder.key(), Role::Registrant.key());
+            let holder = Role::Holder.key();
+            let other = Role::Registrant.key();
             bench.assert_state(&[holder, other], Some((holder, 5)))
         });
         cases.push(case.sending(function));
@@ -98,7 +99,8 @@ fn comes_back(bench: &mut Bench<'_>, ending: Ending) -> Result<(), Stop> {
     bench.expect("the holder's read", &read, Want::Good)?;
     let read = bench.actor(Role::Outsider).read_block()?;
     bench.expect("the outsider's read", &read, Want::Conflict)?;
-    let (key, other) = (Role::Holder.key(), Role::Registrant.key());
+    let key = Role::Holder.key();
+    let other = Role::Registrant.key();
     bench.assert_state(&[key, other], Some((key, 3)))?;
     let change = Out::new(REGISTER, key, NOBODY);
     bench.out(Role::Holder, &change, Want::Good)?;
@@ -114,7 +116,8 @@ fn away(bench: &mut Bench<'_>) -> Result<(), Stop> {
     bench.expect("the outsider's write", &write, Want::Conflict)?;
     let write = bench.actor(Role::Registrant).write_block(&block.data)?;
     bench.expect("the registrant's write", &write, Want::Good)?;
-    let (holder, other) = (Role::Holder.key(), Role::Registrant.key());
+    let holder = Role::Holder.key();
+    let other = Role::Registrant.key();
     bench.assert_state(&[holder, other], Some((holder, 5)))
 }
 
@@ -124,7 +127,8 @@ fn another_nexus(bench: &mut Bench<'_>) -> Result<(), Stop> {
     holder.log_out()?;
     holder.log_in_as(2)?;
     holder.attentions()?;
-    let (key, other) = (Role::Holder.key(), Role::Registrant.key());
+    let key = Role::Holder.key();
+    let other = Role::Registrant.key();
     bench.out(
         Role::Holder,
         &Out::new(RESERVE, key, 0).of_type(5),

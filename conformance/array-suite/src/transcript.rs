@@ -72,8 +72,10 @@ impl Transcript {
                 Ok(it) => format!("{}{}", answer::words(it), data_text(cdb, &it.data)),
                 Err(why) => why.clone(),
             };
-            let (name, out) = (describe(cdb, data_out), data_text(cdb, data_out));
-            let (cdb, took) = (hex::encode(cdb), sent.elapsed().as_millis());
+            let name = describe(cdb, data_out);
+            let out = data_text(cdb, data_out);
+            let cdb = hex::encode(cdb);
+            let took = sent.elapsed().as_millis();
             format!("{sender}: {name} [{cdb}]{out} -> {reply} ({took} ms)")
         });
     }

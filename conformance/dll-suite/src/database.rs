@@ -68,7 +68,8 @@ impl Database {
             new("name", name),
             second,
         ];
-        let (mut hive, mut model) = (Hive::default(), Model::default());
+        let mut hive = Hive::default();
+        let mut model = Model::default();
         for (id, settings) in (OWN.0..).map(ResourceId).zip(all) {
             settings.write(&mut hive, id);
             model.resources.insert(id, settings);
@@ -78,7 +79,8 @@ impl Database {
 
     /// Returns the bytes that are stored for a private property of the first resource.
     pub(crate) fn stored(&mut self, name: &str) -> Option<Vec<u8>> {
-        let (key, name) = ("Parameters".to_owned(), name.to_owned());
+        let key = "Parameters".to_owned();
+        let name = name.to_owned();
         let reply = self.serve(&Request::QueryValue { key, name }, false);
         (reply.error == 0).then_some(reply.data)
     }

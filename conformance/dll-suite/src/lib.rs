@@ -57,7 +57,8 @@ impl Subject<'_> {
     /// Runs a case in the Wine prefix `unused`, or in a new prefix if there is none. Leaves the
     /// prefix in `unused` for the next case, unless a resource has been online in it.
     fn run_case(&self, case: &Case, unused: &mut Option<Wine>) -> Row {
-        let (start, mut differences) = (Instant::now(), Vec::new());
+        let start = Instant::now();
+        let mut differences = Vec::new();
         let outcome = Monitor::start_in(self, unused.take()).and_then(|mut monitor| {
             let outcome = (case.run)(&mut monitor);
             differences = std::mem::take(&mut monitor.differences);

@@ -182,11 +182,9 @@ impl<'a> Monitor<'a> {
         } else {
             state::OFFLINE
         };
-        let (entry, timeout, start) = (
-            self.entry,
-            self.database.own.pending_timeout,
-            Instant::now(),
-        );
+        let entry = self.entry;
+        let timeout = self.database.own.pending_timeout;
+        let start = Instant::now();
         while start.elapsed() / TIMEOUTS_MAX < timeout {
             if let Some(last) = self.reports.last().filter(|it| it.state < state::PENDING) {
                 return Ok((last.state == goal, true));

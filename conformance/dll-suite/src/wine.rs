@@ -43,7 +43,8 @@ impl Wine {
         &self,
         subject: &Subject<'_>,
     ) -> io::Result<(Process, PipeWriter, PipeReader)> {
-        let ((input, to), (from, output)) = (io::pipe()?, io::pipe()?);
+        let (input, to) = io::pipe()?;
+        let (from, output) = io::pipe()?;
         let mark = self.folder.path().display().to_string();
         let mut command = self.prefix.command(&subject.tools.monitor(&subject.files));
         command

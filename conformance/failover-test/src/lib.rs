@@ -97,10 +97,8 @@ impl Test {
         is_interrupted: &AtomicBool,
         progress: &mut dyn FnMut(&Step),
     ) -> Result<Record, String> {
-        let (clients, aliases) = (
-            std::mem::take(&mut self.clients),
-            self.binding.aliases().collect(),
-        );
+        let clients = std::mem::take(&mut self.clients);
+        let aliases = self.binding.aliases().collect();
         let mut machine = ThisMachine::start(clients, file, aliases, Instant::now());
         self.run_with(&mut machine, is_interrupted, progress)
     }
@@ -115,7 +113,8 @@ impl Test {
         is_interrupted: &AtomicBool,
         progress: &mut dyn FnMut(&Step),
     ) -> Result<Record, String> {
-        let (binding, terms) = (&self.binding, self.preview.terms.clone());
+        let binding = &self.binding;
+        let terms = self.preview.terms.clone();
         let mut target = RealTarget::open(self.cluster, binding, terms, clients, is_interrupted)?;
         let mut played = lab_player::play_on(&mut target, progress);
         let mut trace = target.finish();

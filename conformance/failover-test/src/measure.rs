@@ -59,7 +59,9 @@ pub(crate) fn time(at: Millis) -> Timestamp {
 
 /// Returns each failover and restart, with the time at which the role was first seen on its node.
 pub(crate) fn starts(states: &[RoleState], binding: &Binding) -> Vec<(GroupId, FailoverRef)> {
-    let (mut hosts, mut arrivals, mut starts) = (BTreeMap::new(), BTreeMap::new(), Vec::new());
+    let mut hosts = BTreeMap::new();
+    let mut arrivals = BTreeMap::new();
+    let mut starts = Vec::new();
     for (it, owner) in states.iter().filter_map(|it| Some((it, it.owner?))) {
         let at = arrivals
             .remove(&it.role)
@@ -94,7 +96,8 @@ fn impact(
 ) -> Option<Impact> {
     let after = |it: &RoleState| it.at.since(start).as_secs_f64();
     let node = |it: &RoleState| it.owner.map(|it| binding.plan.names.of_node(it));
-    let (role, last) = (binding.role_name(was.role), states.last()?);
+    let role = binding.role_name(was.role);
+    let last = states.last()?;
     let placed = states
         .iter()
         .find(|it| it.owner.is_some() && it.owner == last.owner && it.owner != was.owner);
@@ -151,11 +154,10 @@ impl Run {
     /// at which a role comes online, and a fault takes it down in the same instant.
     fn count_before(&self, at: Timestamp) -> usize {
         // Reports round times to microseconds.
-        let (from, to) = (
-            self.states.partition_point(|it| it.at < at),
-            self.states
-                .partition_point(|it| it.at.since(at).as_micros() < 2),
-        );
+        let from = self.states.partition_point(|it| it.at < at);
+        let to = self
+            .states
+            .partition_point(|it| it.at.since(at).as_micros() < 2);
         from + self.states[from..to]
             .iter()
             .take_while(|it| it.is_up)
@@ -213,10 +215,8 @@ impl Run {
     }
 
     pub(crate) fn times(&self, binding: &Binding) -> RunTimes {
-        let (mut checked, mut periods) = (
-            BTreeSet::new(),
-            Vec::from_iter(self.periods().into_values()),
-        );
+        let mut checked = BTreeSet::new();
+        let mut periods = Vec::from_iter(self.periods().into_values());
         periods.sort_by_key(|it| it.row);
         let stay = |period: &Period| {
             let restarted = self

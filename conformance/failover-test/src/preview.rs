@@ -296,12 +296,12 @@ impl Preview {
         predicted: &Run,
     ) -> Result<(Vec<Placed>, Translator<'b>), String> {
         let mut jobs = Vec::new();
-        let (mut steps, mut refusals, periods) = (Vec::new(), Vec::new(), predicted.periods());
-        let (mut translator, mut places, mut owners) = (
-            Translator::new(binding),
-            Places::default(),
-            binding.first_owners(),
-        );
+        let mut steps = Vec::new();
+        let mut refusals = Vec::new();
+        let periods = predicted.periods();
+        let mut translator = Translator::new(binding);
+        let mut places = Places::default();
+        let mut owners = binding.first_owners();
         flatten(&binding.lab.scenario, &mut steps);
         for (id, step) in steps.into_iter().enumerate() {
             let (position, is_timed) = match &step.kind {
@@ -348,11 +348,9 @@ impl Preview {
 
     /// Describes what a run uses of the thresholds. The cluster does not tell what was used before.
     pub(crate) fn thresholds_after(&self, binding: &Binding, run: &Run) -> Vec<String> {
-        let (mut failovers, mut losses, plan) = (
-            BTreeMap::<_, u32>::new(),
-            BTreeMap::<_, u32>::new(),
-            &binding.plan,
-        );
+        let mut failovers = BTreeMap::<_, u32>::new();
+        let mut losses = BTreeMap::<_, u32>::new();
+        let plan = &binding.plan;
         for (place, period) in run.periods() {
             let step = &run.steps[period.row];
             let is_failure = (step.step == StepType::Fault && self.losses.contains_key(&place))

@@ -113,17 +113,17 @@ pub(crate) fn play(binding: &Binding, mut setup: Vec<Step>) -> Result<Run, Strin
 /// Plays a lab, and returns its steps after the boundary, without the final wait.
 fn simulate(lab: Lab) -> Result<Run, String> {
     let mut session = sim::open(lab, sim::Options::new(1)).map_err(|why| why.to_string())?;
-    let (mut states, mut known) = (Vec::new(), BTreeMap::new());
+    let mut states = Vec::new();
+    let mut known = BTreeMap::new();
     let report =
         lab_player::play_watched(&mut session, 1, &mut |_| {}, &mut |world: &dyn Backend| {
-            let (at, observer) = (world.now(), lab_backend::observation::Observer::of(world));
+            let at = world.now();
+            let observer = lab_backend::observation::Observer::of(world);
 
             for role in world.plan.model.groups.keys().copied() {
                 let host = serving::group(world, role).ok();
-                let (owner, is_up) = (
-                    host.or_else(|| observer.group(role).owner()),
-                    host.is_some(),
-                );
+                let owner = host.or_else(|| observer.group(role).owner());
+                let is_up = host.is_some();
                 if known.insert(role, (owner, is_up)) != Some((owner, is_up)) {
                     states.push(RoleState {
                         at,

@@ -215,8 +215,10 @@ impl Shell for ThisMachine {
             Kind::Share(file) if station == machine => Some(Arc::clone(file)),
             _ => None,
         });
-        let ((sender, result), is_cancelled) = (sync_channel(1), Arc::new(AtomicBool::new(false)));
-        let (cluster, zero) = (Arc::clone(&self.cluster), self.zero);
+        let (sender, result) = sync_channel(1);
+        let is_cancelled = Arc::new(AtomicBool::new(false));
+        let cluster = Arc::clone(&self.cluster);
+        let zero = self.zero;
         self.started += 1;
         self.running.insert(
             CommandId(self.started),

@@ -148,7 +148,8 @@ impl InitiatorSession {
     /// When the target cannot be reached or refuses.
     pub fn open(library: &Library, login: &Login) -> Result<Self, Error> {
         let functions = &library.functions;
-        let (name, target) = (c_string(&login.initiator)?, c_string(&login.target)?);
+        let name = c_string(&login.initiator)?;
+        let target = c_string(&login.target)?;
         let portal = c_string(&login.portal)?;
         let refused = |why: String| Error::Login {
             portal: login.portal.clone(),
@@ -188,7 +189,8 @@ impl InitiatorSession {
 
     fn authenticate(&self, login: &Login) -> Result<(), Error> {
         if let Some((user, secret)) = &login.credentials {
-            let (user, secret) = (c_string(user)?, c_string(secret)?);
+            let user = c_string(user)?;
+            let secret = c_string(secret)?;
             let functions = &self.library.functions;
             // SAFETY: the strings end with zero and are copied.
             unsafe {
@@ -240,7 +242,8 @@ impl InitiatorSession {
             (0, most) => (READS, most),
             (length, _) => (WRITES, length),
         };
-        let (size, expected) = (c_int::try_from(cdb.len()), c_int::try_from(expected));
+        let size = c_int::try_from(cdb.len());
+        let expected = c_int::try_from(expected);
         let (Ok(size), Ok(expected)) = (size, expected) else {
             return Err(Error::Silent("the command is too long to send".to_owned()));
         };
@@ -261,7 +264,8 @@ impl InitiatorSession {
             } else {
                 ptr::null_mut()
             };
-            let (lun, private) = (c_int::from(lun), pending.cast::<c_void>());
+            let lun = c_int::from(lun);
+            let private = pending.cast::<c_void>();
             let send = functions.iscsi_scsi_command_async(
                 self.context,
                 lun,

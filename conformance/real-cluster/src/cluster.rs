@@ -232,7 +232,8 @@ impl Cluster {
 
     /// Polls all nodes at once, and asks each member that answers for the cluster's configuration.
     pub(crate) fn describe(&mut self) -> BTreeMap<String, Description> {
-        let (dialect, after) = (dialect::of(&self.file), BTreeMap::new());
+        let dialect = dialect::of(&self.file);
+        let after = BTreeMap::new();
         let mut asked = BTreeSet::new();
         self.abandon_poll();
         // A node that hangs must not use up the time of the others.
@@ -381,7 +382,8 @@ impl Cluster {
     }
 
     fn ask_all(&self, after: &BTreeMap<String, Records>) -> Polls {
-        let (mut round, now) = (Polls::on(Channel::Main), self.clock.now());
+        let mut round = Polls::on(Channel::Main);
+        let now = self.clock.now();
         for alias in self.aliases() {
             round.ask(
                 self,

@@ -170,7 +170,8 @@ impl Factory for Remote {
         {
             return Err(broken(CHANGES_STAND));
         }
-        let (shared, survey) = (Arc::clone(&self.shared), Arc::clone(&self.survey));
+        let shared = Arc::clone(&self.shared);
+        let survey = Arc::clone(&self.survey);
         Ok(Box::new(Real::new(
             shared,
             self.clock.clone(),

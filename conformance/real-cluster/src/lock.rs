@@ -41,7 +41,8 @@ pub fn operator() -> String {
 /// Returns the name under which the runs with the ledger in this folder hold locks. It has only
 /// characters that pass through any shell, code page and XML attribute.
 fn holder(ledger: &Path) -> String {
-    let (operator, mut hasher) = (operator(), DefaultHasher::new());
+    let operator = operator();
+    let mut hasher = DefaultHasher::new();
     (&operator, ledger).hash(&mut hasher);
     let is_plain = |it: char| it.is_ascii_alphanumeric() || " .-_@".contains(it);
     let name = operator.replace('\\', "/");

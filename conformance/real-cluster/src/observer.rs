@@ -59,7 +59,8 @@ impl Observer {
 
     pub(crate) fn take(&mut self, looks: &Looks, speaker: Option<&str>) {
         let of = |alias: &str| looks.get(alias)?.as_ref().ok();
-        let (survey, silent) = (Arc::clone(&self.survey), Look::default());
+        let survey = Arc::clone(&self.survey);
+        let silent = Look::default();
         self.programs.clear();
         for (place, (name, member)) in (1..=u8::MAX).map_while(NodeId::new).zip(survey.named()) {
             let own = survey.look.nodes.iter().find(|it| it.name == member.name);

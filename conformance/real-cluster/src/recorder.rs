@@ -39,7 +39,8 @@ impl Recordings {
         looks: &mut Looks,
         now: Duration,
     ) -> Result<Vec<Call>, String> {
-        let (mut calls, clock) = (Vec::new(), (now, script.survey.file.speed));
+        let mut calls = Vec::new();
+        let clock = (now, script.survey.file.speed);
         let answers = |member: &Member| looks.get(&member.alias).is_some_and(Result::is_ok);
         let nodes: Vec<_> = script
             .survey
@@ -138,7 +139,8 @@ mod tests {
 
     #[test]
     fn calls_are_timed_by_their_node_and_half_a_line_waits() {
-        let (mut recording, key) = (Recording::default(), Default::default());
+        let mut recording = Recording::default();
+        let key = Default::default();
         let mut take = |reply, now| {
             let calls = recording.take(reply, (Duration::from_secs(now), 1), &key)?;
             let short = |it: Call| (it.at.as_secs(), it.failed);

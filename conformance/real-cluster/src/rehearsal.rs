@@ -56,7 +56,8 @@ impl Forecast {
 
 impl fmt::Display for Forecast {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (minutes, power_offs) = (self.duration.as_secs().div_ceil(60), self.power_offs);
+        let minutes = self.duration.as_secs().div_ceil(60);
+        let power_offs = self.power_offs;
         let boots = if power_offs > 0 { " and the boots" } else { "" };
         write!(
             f,

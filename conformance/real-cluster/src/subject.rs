@@ -173,7 +173,8 @@ impl Real {
         if let [RemoteOperation::Fail(resource)] = batch {
             self.observer.expect_failure(resource);
         }
-        let (shared, survey) = (Arc::clone(&self.shared), &self.script.survey);
+        let shared = Arc::clone(&self.shared);
+        let survey = &self.script.survey;
         let guarded = &mut *shared.lock();
         self.faults.before(&mut guarded.cluster, survey, batch)?;
         self.faults
@@ -231,7 +232,8 @@ impl Real {
 
     fn look(&mut self) {
         self.end_due_faults();
-        let (began, read) = (self.now(), self.observer.records.clone());
+        let began = self.now();
+        let read = self.observer.records.clone();
         let was_blocked = self.look_once();
         // A poll is not atomic, so repeat it: a moving program may show on two nodes, and an event
         // may be newer than the states beside it.
@@ -263,7 +265,8 @@ impl Real {
     /// blocked, the nodes' processes are watched, since a split brain may be over before the
     /// cluster service answers again.
     fn look_once(&mut self) -> bool {
-        let (shared, mut was_blocked) = (Arc::clone(&self.shared), false);
+        let shared = Arc::clone(&self.shared);
+        let mut was_blocked = false;
         loop {
             self.end_due_faults();
             let cluster = &mut shared.lock().cluster;
@@ -492,7 +495,8 @@ impl Subject for Real {
     }
 
     fn wait(&mut self, bound: Duration, until: &mut dyn FnMut(&Observation) -> bool) -> bool {
-        let (mut end, speed) = (self.now() + bound, self.script.survey.file.speed);
+        let mut end = self.now() + bound;
+        let speed = self.script.survey.file.speed;
         // A short wait without faults goes on, so that the other nodes are measured to the end.
         let ends_at_violation =
             self.has_disturbed || bound > SHORT_WAIT || !self.checks.violations().is_empty();

@@ -116,7 +116,8 @@ fn record(findings: &[Requirement]) {
 }
 
 fn take(cluster: &mut Cluster, paused: Paused) -> (Vec<Requirement>, Option<Survey>) {
-    let (mut findings, mut reports) = (Vec::new(), Vec::new());
+    let mut findings = Vec::new();
+    let mut reports = Vec::new();
     for (alias, answers) in cluster.describe() {
         let needs = format!("{alias} as a member that answers");
         let node = answers

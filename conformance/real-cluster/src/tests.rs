@@ -75,7 +75,8 @@ fn two_nodes(may: &[May]) -> Survey {
         dynamic: true,
         ..Setup::default()
     };
-    let (members, records) = (vec![member(1), member(2)], BTreeMap::new());
+    let members = vec![member(1), member(2)];
+    let records = BTreeMap::new();
     Survey {
         file,
         members,
@@ -256,10 +257,8 @@ fn a_ledger_cut_off_anywhere_owes_what_was_begun_and_power_comes_first() {
         name: "SameSubnetDelay".into(),
     };
     let restore = |value: &str| RemoteOperation::Restore(property.clone(), value.into());
-    let (on, discard) = (
-        RemoteOperation::Node(member(1), NodeAction::PowerOn),
-        RemoteOperation::Discard(Own::group("app")),
-    );
+    let on = RemoteOperation::Node(member(1), NodeAction::PowerOn);
+    let discard = RemoteOperation::Discard(Own::group("app"));
     let written = [restore("1000"), on.clone(), restore("250"), discard.clone()];
     written
         .chunks(1)

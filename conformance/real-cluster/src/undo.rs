@@ -232,7 +232,8 @@ pub(crate) fn roll_back(supervisor: &mut dyn Supervisor) -> Rollback {
     if !owed.is_empty() {
         transcript::write("", "rollback", &format!("{} operations", owed.len()));
     }
-    let (mut problems, mut others) = (Vec::new(), Vec::new());
+    let mut problems = Vec::new();
+    let mut others = Vec::new();
     for it in &owed {
         match it {
             RemoteOperation::Manual(undo) => {

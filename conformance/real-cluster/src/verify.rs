@@ -120,7 +120,8 @@ impl Faults {
         batch: &[RemoteOperation],
         is_timed: bool,
     ) -> Result<(), Error> {
-        let (lifetime, now) = (cluster.file.partition_timeout / 2, cluster.clock.now());
+        let lifetime = cluster.file.partition_timeout / 2;
+        let now = cluster.clock.now();
         self.check_rules(cluster, |rule| {
             let ends = |it: &RemoteOperation| match it {
                 RemoteOperation::Reconnect { node, rule: name } => rule.is(node, name),
@@ -265,7 +266,8 @@ fn await_silence(
     cluster: &mut Cluster,
     mut nodes: Vec<Member>,
 ) -> Result<Option<Timestamp>, Error> {
-    let (began, mut answered) = (cluster.clock.now(), None);
+    let began = cluster.clock.now();
+    let mut answered = None;
     loop {
         nodes = cluster.answering(nodes);
         match nodes.first() {

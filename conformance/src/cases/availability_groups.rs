@@ -176,7 +176,8 @@ fn the_lease_expires() -> Case {
                  19407, and is replaced";
     case("the-lease-expires", title, |trial| {
         form(trial, AUTOMATIC, "")?;
-        let (mark, began) = (trial.mark(), trial.seen().at);
+        let mark = trial.mark();
+        let began = trial.seen().at;
         trial.fault("{ resource: db/ag, do: stall }")?;
         let took = reports(trial, mark, LeaseExpired)?.saturating_sub(began);
         trial.between("the expiry", took, (secs(0), secs(10)))?;
@@ -189,7 +190,8 @@ fn reports_are_missed() -> Case {
                  since the last one";
     case("health-reports-are-missed", title, |trial| {
         form(trial, AUTOMATIC, "")?;
-        let (mark, began) = (trial.mark(), trial.seen().at);
+        let mark = trial.mark();
+        let began = trial.seen().at;
         trial.fault("{ resource: db/ag, do: unresponsive }")?;
         let took = reports(trial, mark, DiagnosticsLost)?.saturating_sub(began);
         trial.between("the timeout", took, (secs(20), secs(30)))?;

@@ -122,7 +122,8 @@ fn time(
     (what, node, seconds): (&str, &str, u64),
     until: impl FnMut(&Observation) -> bool,
 ) -> bool {
-    let (start, expected) = (trial.seen().at, format!("within {seconds} s"));
+    let start = trial.seen().at;
+    let expected = format!("within {seconds} s");
     let holds = trial.run_until(secs(seconds), until);
     let took = trial.seen().at.saturating_sub(start).words();
     let result = NodeResult {

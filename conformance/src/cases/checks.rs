@@ -283,7 +283,8 @@ fn verify(trial: &mut Trial<'_>, looked: &Looked) -> Result<(), Stop> {
 /// Breaks the tested condition, and asserts that the right check detects it within its interval.
 fn notices(trial: &mut Trial<'_>, looked: &Looked) -> Result<(), Stop> {
     let resource = trial.id(looked.resource)?;
-    let (mark, start) = (trial.mark(), trial.seen().at);
+    let mark = trial.mark();
+    let start = trial.seen().at;
     trial.lose(looked.resource, looked.misses)?;
     trial.within(secs(62), "the resource fails", |seen| {
         seen.state(looked.resource) != ResourceState::Online

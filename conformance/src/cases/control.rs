@@ -76,7 +76,8 @@ fn a_group_waits_for_the_one_that_comes_first() -> Case {
             })?;
             trial.stays(secs(60), "the dependent group waits", offline("late/it"))?;
             trial.has(&Of::Group("late".into()), "StatusInformation", "4096")?;
-            let (first, then) = (trial.id(PROGRAM)?, trial.id("late/it")?);
+            let first = trial.id(PROGRAM)?;
+            let then = trial.id("late/it")?;
             let mark = trial.mark();
             trial.act("{ do: online, group: app }")?;
             trial.within(secs(60), "both groups are online", |seen| {
@@ -158,7 +159,8 @@ fn enforced_anti_affinity_keeps_a_group_offline() -> Case {
         run: Box::new(|trial| {
             let lab = foes().witness(crate::lab::Witness::Disk);
             trial.form(&lab.enforced_anti_affinity())?;
-            let (stays, lost) = (trial.owner("one")?, trial.owner("two")?);
+            let stays = trial.owner("one")?;
+            let lost = trial.owner("two")?;
             trial.check("they start apart", stays != lost)?;
             trial.power_off(&[lost])?;
             trial.run(trial.lengthened(secs(60)));

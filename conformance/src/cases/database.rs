@@ -72,7 +72,8 @@ fn an_answered_change_is_on_every_member() -> Case {
         run: Box::new(|trial| {
             trial.form(&Lab::of(4).or_nodes(2..))?;
             change(trial, 17)?;
-            let (nodes, delay) = (trial.nodes(), (&Of::Cluster, "ClusterGroupWaitDelay"));
+            let nodes = trial.nodes();
+            let delay = (&Of::Cluster, "ClusterGroupWaitDelay");
             super::all_answer(trial, &nodes, delay, "17")
         }),
     }

@@ -26,11 +26,9 @@ pub(super) fn cases() -> Vec<Case> {
 fn chain() -> Lab {
     let program =
         |depends: &str| format!("{{ type: generic-application, command: sleep 86400{depends} }}");
-    let (low, mid, top) = (
-        program(""),
-        program(", depends: low"),
-        program(", depends: mid"),
-    );
+    let low = program("");
+    let mid = program(", depends: low");
+    let top = program(", depends: mid");
     Lab::at_least(2).group(
         "app",
         &format!("{{ resources: {{ low: {low}, mid: {mid}, top: {top} }} }}"),

@@ -78,7 +78,8 @@ fn stuck_io_completes() -> Case {
         run: Box::new(|trial| {
             for resource in [DISK, PROGRAM] {
                 deadlock(trial, resource, "10m")?;
-                let (id, mark) = (trial.id(resource)?, trial.mark());
+                let id = trial.id(resource)?;
+                let mark = trial.mark();
                 trial.stays(secs(1_260), "n1 is up", |seen| seen.up("n1"))?;
                 trial.first(mark, "the restart", enters(id, ResourceState::Online))?;
                 runs_on(trial, "app", "n1")?;

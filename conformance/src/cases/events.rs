@@ -100,7 +100,8 @@ fn offline(trial: &mut Trial<'_>, group: &str) -> Result<(), Stop> {
 }
 
 fn event(logged: &'static Logged) -> Case {
-    let (id, what) = (logged.id.value, logged.what);
+    let id = logged.id.value;
+    let what = logged.what;
     let then = logged.consequence.map(|it| format!("; {}", it.words));
     let then = then.unwrap_or_default();
     Case {

@@ -38,7 +38,8 @@ fn documented(generation: Generation) -> (Duration, u32) {
 
 /// Powers the last node off, and asserts how long the others take to detect the loss.
 fn detection(trial: &mut Trial<'_>, delay: Duration, missed: u32) -> Result<(), Stop> {
-    let (mark, start) = (trial.mark(), trial.seen().at);
+    let mark = trial.mark();
+    let start = trial.seen().at;
     trial.power_off(&["n3".into()])?;
     let expected = delay * missed;
     trial.run(expected + delay * 2);
@@ -130,7 +131,8 @@ fn removal(
 }
 
 fn removes_a_node(trial: &mut Trial<'_>) -> Result<(), Stop> {
-    let (voters, timers) = (Voters::read(trial)?, Timers::read(trial)?);
+    let voters = Voters::read(trial)?;
+    let timers = Timers::read(trial)?;
     removal(trial, (&voters, &voters.victim(trial)?), &timers).map(drop)
 }
 
@@ -184,7 +186,8 @@ fn node_loss_moves_the_group() -> Case {
         generations: SINCE_2008,
         run: Box::new(|trial| {
             let start = form_with_program(trial)?;
-            let (voters, timers) = (Voters::read(trial)?, Timers::read(trial)?);
+            let voters = Voters::read(trial)?;
+            let timers = Timers::read(trial)?;
             let lost = [voters.victim(trial)?];
             starts_on(trial, &lost[0])?;
             let mut watch = trial.timed_fault(voters.silence(trial, &lost)?)?;
@@ -214,7 +217,8 @@ fn the_witness_is_taken_over_in_time() -> Case {
         generations: SINCE_2008R2,
         run: Box::new(|trial| {
             trial.form(&Lab::at_least(2).witness(Witness::Disk))?;
-            let (voters, timers) = (Voters::read(trial)?, Timers::read(trial)?);
+            let voters = Voters::read(trial)?;
+            let timers = Timers::read(trial)?;
             let lost = voters.owner_as_victim(trial)?;
             let start = witness_start(trial)?;
             let mut watch = removal(trial, (&voters, &lost), &timers)?;
@@ -238,7 +242,8 @@ fn a_split_is_decided_in_time() -> Case {
         generations: SINCE_2008R2,
         run: Box::new(|trial| {
             let start = form_with_program(trial)?;
-            let (voters, timers) = (Voters::read(trial)?, Timers::read(trial)?);
+            let voters = Voters::read(trial)?;
+            let timers = Timers::read(trial)?;
             let side = [voters.victim(trial)?];
             trial.requires("a split that one side loses", !is_two_node(trial))?;
             starts_on(trial, &side[0])?;

@@ -61,7 +61,8 @@ fn an_administrator_moves_a_group() -> Case {
         run: Box::new(|trial| {
             let policy = prompt(trial, "");
             trial.form(&Lab::of(3).or_nodes(2..).program(&policy))?;
-            let (owner, bound) = (trial.owner("app")?, bound(trial, PROGRAM)?.min(secs(120)));
+            let owner = trial.owner("app")?;
+            let bound = bound(trial, PROGRAM)?.min(secs(120));
             let target = if owner == "n2" { "n1" } else { "n2" };
             let mark = trial.mark();
             trial.act(format!("{{ do: move, group: app, to: {target} }}"))?;

@@ -24,7 +24,8 @@ type Detections = BTreeMap<String, (Duration, Duration)>;
 
 /// Powers a node off. On real processes that takes time, and the node falls silent within it.
 fn silence(trial: &mut Trial<'_>, gone: &str) -> Result<Detections, Stop> {
-    let (mark, before) = (trial.mark(), trial.seen().at);
+    let mark = trial.mark();
+    let before = trial.seen().at;
     trial.power_off(&[gone.to_owned()])?;
     let after = trial.seen().at;
     trial.run(secs(40));

@@ -27,7 +27,8 @@ fn a_hung_call_ends_after_the_deadlock_timeout() -> Case {
         run: Box::new(|trial| {
             trial.form(&Lab::of(2).program(""))?;
             let timeout = secs(300);
-            let (mark, start) = (trial.mark(), trial.seen().at);
+            let mark = trial.mark();
+            let start = trial.seen().at;
             trial.fault(format!("{{ resource: {PROGRAM}, do: hang }}"))?;
             trial.run(timeout + secs(10));
             let ended = trial.first(mark, "the end of the host", |notice| {
@@ -105,7 +106,8 @@ fn a_type_gets_no_more_monitors_than_it_may() -> Case {
                 trial.needs(EVENTUALLY, "both are online again", |seen| {
                     seen.online("app") && seen.online("other")
                 })?;
-                let (calm, mark) = (trial.id("other/calm")?, trial.mark());
+                let calm = trial.id("other/calm")?;
+                let mark = trial.mark();
                 trial.fault(format!("{{ resource: {PROGRAM}, do: hang }}"))?;
                 trial.run(secs(60));
                 trial.first(mark, "the end of a host", |notice| {
@@ -138,7 +140,8 @@ fn a_script_that_hangs_is_run_no_more() -> Case {
             let owners = "owners: { preferred: n1 }";
             let group = format!("{{ {owners}, resources: {script} }}");
             trial.form(&two_programs().group("scripted", &group))?;
-            let (id, mark) = (trial.id("scripted/check")?, trial.mark());
+            let id = trial.id("scripted/check")?;
+            let mark = trial.mark();
             trial.fault("{ resource: scripted/check, do: hang }")?;
             trial.within(
                 EVENTUALLY,

@@ -127,7 +127,8 @@ fn a_broken_program_is_found_within_one_interval() -> Case {
         run: Box::new(|trial| {
             trial.form(&Lab::of(2).program(""))?;
             let resource = trial.id(PROGRAM)?;
-            let (mark, start) = (trial.mark(), trial.seen().at);
+            let mark = trial.mark();
+            let start = trial.seen().at;
             trial.fault(format!("{{ resource: {PROGRAM}, do: fail }}"))?;
             trial.run(secs(7));
             let failed = Notice::IsAliveFailed { resource };

@@ -67,7 +67,8 @@ fn an_administrator_can_fail_a_resource() -> Case {
         generations: SAMPLE,
         run: Box::new(|trial| {
             trial.form(&Lab::at_least(2).program("restart: { limit: 1 }"))?;
-            let (owner, id) = (trial.owner("app")?, trial.id(PROGRAM)?);
+            let owner = trial.owner("app")?;
+            let id = trial.id(PROGRAM)?;
             let mark = trial.mark();
             trial.act(format!("{{ do: fail, resource: {PROGRAM} }}"))?;
             trial.run(secs(30));

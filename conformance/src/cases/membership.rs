@@ -108,7 +108,8 @@ fn the_minority_logs_the_loss_before_it_stops() -> Case {
         run: Box::new(|trial| {
             trial.form(&Lab::of(3).or_nodes(2..))?;
             let voters = Voters::read(trial)?;
-            let (side, mark) = ([voters.victim(trial)?], trial.mark());
+            let side = [voters.victim(trial)?];
+            let mark = trial.mark();
             trial.fault(voters.cut(&side, ""))?;
             trial.needs(EVENTUALLY, "the split is decided", |seen| {
                 voters.is_decided(seen, &side)
@@ -118,9 +119,11 @@ fn the_minority_logs_the_loss_before_it_stops() -> Case {
             let alone = seen.signs(mark).filter(|(node, _)| !seen.up(node));
             let signs: Vec<Sign> = alone.map(|(_, sign)| sign).collect();
             let place = |id| signs.iter().position(|it| *it == Sign::Logged(id));
-            let (lost, stopped) = (place(1135), place(1177));
+            let lost = place(1135);
+            let stopped = place(1177);
             for (id, place) in [(1135, lost), (1177, stopped)] {
-                let (event, text) = (format!("event {id}"), format!("it logs {id}"));
+                let event = format!("event {id}");
+                let text = format!("it logs {id}");
                 trial.check_exact(Observed.of(event), &text, place.is_some())?;
             }
             // A published log has both events in the same second, so their order is only inferred.

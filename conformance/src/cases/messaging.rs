@@ -267,7 +267,8 @@ fn survivors_have_delivered_the_same_multicasts() -> Case {
         generations: SAMPLE,
         run: Box::new(|trial| {
             trial.form(&Lab::of(4).program(""))?;
-            let (mark, frame_mark) = (trial.mark(), trial.frame_mark());
+            let mark = trial.mark();
+            let frame_mark = trial.frame_mark();
             trial.act("{ do: offline, group: app }")?;
             trial.power_off(&["n4".to_owned()])?;
             trial.needs(EVENTUALLY, "the survivors have a view", |seen| {

@@ -197,7 +197,8 @@ fn nobody_watches_calls_in_2003() -> Case {
             trial.form(&Lab::of(2).program(""))?;
             trial.act("{ do: set, property: EnableResourceDllDeadlockDetection, value: 1 }")?;
             trial.run(secs(5));
-            let (mark, start) = (trial.mark(), trial.seen().at);
+            let mark = trial.mark();
+            let start = trial.seen().at;
             trial.fault(format!("{{ resource: {PROGRAM}, do: hang }}"))?;
             trial.run(secs(260));
             let ended = trial.first(mark, "the end of the host", exited)?;
@@ -310,7 +311,8 @@ fn a_hung_service_stays_a_member() -> Case {
             trial.form(&Lab::of(3))?;
             trial.act("{ do: set, property: HangRecoveryAction, value: 1 }")?;
             trial.run(secs(5));
-            let (timeout, mark) = (hang_timeout(trial)?, trial.mark());
+            let timeout = hang_timeout(trial)?;
+            let mark = trial.mark();
             trial.fault("{ node: n3, do: hang }")?;
             trial.stays(secs(timeout + 5), "n3 is in the view of n1", |seen| {
                 seen.nodes

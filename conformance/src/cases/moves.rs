@@ -53,7 +53,8 @@ fn a_move_that_fails_goes_back() -> Case {
             for (how, moves) in [("", 1), (", return-on-error: true", 2)] {
                 trial.form(&Lab::of(2).program_in_group("owners: { preferred: n1 },", ""))?;
                 trial.refuse(PROGRAM, 5)?;
-                let (mut failed, mark) = (enters(trial.id(PROGRAM)?, Failed), trial.mark());
+                let mut failed = enters(trial.id(PROGRAM)?, Failed);
+                let mark = trial.mark();
                 trial.act(format!("{{ do: move, group: app, to: n2{how} }}"))?;
                 let moved = |it: &Notice| {
                     let wanted = [StateChangeCause::Move, StateChangeCause::FailedMove];

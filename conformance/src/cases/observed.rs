@@ -156,7 +156,8 @@ fn a_planned_stop_is_announced() -> Case {
         generations: SINCE_2008,
         run: Box::new(|trial| {
             trial.form(&Lab::of(3).program(""))?;
-            let (owner, mark) = (trial.owner("app")?, trial.mark());
+            let owner = trial.owner("app")?;
+            let mark = trial.mark();
             trial.act(format!("{{ do: stop, node: {owner} }}"))?;
             trial.within(secs(5), "the group runs elsewhere", |seen| {
                 seen.online("app") && seen.owner("app") != Some(owner.as_str())

@@ -38,7 +38,8 @@ fn a_plug_in_has_a_monitor_of_its_own() -> Case {
             let own = format!("type: plug-in, program: 'sed -uE {ANSWERS}', {policy}");
             let own = format!("{{ {owners} resources: {{ vault: {{ {own} }} }} }}");
             trial.form(&Lab::of(2).program_in_group(owners, "").group("own", &own))?;
-            let (other, vault) = (trial.id(PROGRAM)?, trial.id("own/vault")?);
+            let other = trial.id(PROGRAM)?;
+            let vault = trial.id("own/vault")?;
             let mark = trial.mark();
             trial.run(secs(70));
             let asked = |notice: &Notice| match notice {

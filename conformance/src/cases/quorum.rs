@@ -182,7 +182,8 @@ fn never_two_owners() -> Case {
         generations: SINCE_2008,
         run: Box::new(|trial| {
             trial.form(&Lab::at_least(2).program(""))?;
-            let (owner, mut rest) = (trial.owner("app")?, trial.nodes());
+            let owner = trial.owner("app")?;
+            let mut rest = trial.nodes();
             rest.retain(|it| *it != owner);
             let between = format!("between: [{owner}, [{}]]", rest.join(", "));
             trial.fault(format!("{{ partition: {{ {between} }} }}"))?;
@@ -254,8 +255,10 @@ fn one_lost_network_costs_no_vote() -> Case {
         generations: SAMPLE,
         run: Box::new(|trial| {
             trial.form(&Lab::of(3).or_nodes(2..).second_network())?;
-            let (voters, timers) = (Voters::read(trial)?, Timers::read(trial)?);
-            let (side, nodes) = ([voters.victim(trial)?], trial.nodes());
+            let voters = Voters::read(trial)?;
+            let timers = Timers::read(trial)?;
+            let side = [voters.victim(trial)?];
+            let nodes = trial.nodes();
             // Let updates finish: an unacknowledged message can remove a node before its route
             // fails.
             trial.run(secs(5));

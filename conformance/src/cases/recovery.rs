@@ -57,13 +57,15 @@ pub(super) fn restarts_in_place(
     resource: &str,
     group: &str,
 ) -> Result<(), Stop> {
-    let (owner, bound) = (trial.owner(group)?, bound(trial, resource)?);
+    let owner = trial.owner(group)?;
+    let bound = bound(trial, resource)?;
     let mark = break_once(trial, resource)?;
     trial.within(bound, "the group is online again", |seen| {
         seen.online(group)
     })?;
     let moved = trial.seen().showing(mark, Sign::Moved);
-    let (now, moves) = (trial.owner(group)?, moved.words());
+    let now = trial.owner(group)?;
+    let moves = moved.words();
     trial.check(
         &format!("it is restarted on {owner}, and it was moved to {moves}"),
         now == owner && moved.is_empty(),
@@ -72,7 +74,8 @@ pub(super) fn restarts_in_place(
 
 /// Breaks a resource once; its group must come online on another node.
 pub(super) fn fails_over(trial: &mut Trial<'_>, resource: &str, group: &str) -> Result<(), Stop> {
-    let (owner, bound) = (trial.owner(group)?, bound(trial, resource)?);
+    let owner = trial.owner(group)?;
+    let bound = bound(trial, resource)?;
     break_once(trial, resource)?;
     let is_here = |seen: &Observation| seen.owner(group) == Some(owner.as_str());
     let mut back_since = None;
@@ -88,7 +91,8 @@ pub(super) fn fails_over(trial: &mut Trial<'_>, resource: &str, group: &str) -> 
     let has_moved = !is_here(trial.seen());
     let what = format!("it fails over from {owner}, and it was restarted in place");
     trial.check(&what, has_moved)?;
-    let (expected, now) = (format!("not {owner}"), trial.owner(group)?);
+    let expected = format!("not {owner}");
+    let now = trial.owner(group)?;
     trial.outcome("the owner after the failure", expected, now);
     Ok(())
 }

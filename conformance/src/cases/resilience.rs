@@ -292,7 +292,8 @@ fn a_group_has_a_period_of_its_own() -> Case {
             let waits = trial.owner("soon")?;
             trial.equal("its owner before", waits.as_str(), "n1")?;
             trial.run(secs(50));
-            let (soon, late) = (trial.owner("soon")?, trial.owner("late")?);
+            let soon = trial.owner("soon")?;
+            let late = trial.owner("late")?;
             trial.check("it has another owner after a minute", soon != "n1")?;
             trial.equal("the owner of the other group", late.as_str(), "n1")?;
             trial.within(secs(180), "that goes as well after four minutes", |seen| {

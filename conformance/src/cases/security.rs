@@ -95,7 +95,8 @@ fn nothing_is_reported_before_the_connection_is_secured() -> Case {
         generations: SAMPLE,
         run: Box::new(|trial| {
             trial.form(&Lab::of(3))?;
-            let (mark, frame_mark) = (trial.mark(), trial.frame_mark());
+            let mark = trial.mark();
+            let frame_mark = trial.frame_mark();
             trial.fault("{ node: n3, do: power-off, for: 60s }")?;
             trial.run(secs(60));
             trial.needs(secs(300), "the node is back", |seen| seen.up("n3"))?;

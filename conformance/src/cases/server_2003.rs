@@ -38,7 +38,8 @@ fn a_silent_node_is_missed_after_six_heartbeats() -> Case {
         generations: ONLY,
         run: Box::new(|trial| {
             trial.form(&Lab::of(3))?;
-            let (mark, start) = (trial.mark(), trial.seen().at);
+            let mark = trial.mark();
+            let start = trial.seen().at;
             trial.power_off(&["n3".into()])?;
             trial.run(secs(12));
             let lost = |notice: &Notice| matches!(notice, Notice::PeerLost { .. });
@@ -90,7 +91,8 @@ fn the_challenger_stops_after_seven_seconds() -> Case {
                 let own = events.iter().find(|event| event.node == other);
                 own.map(|event| event.at)
             };
-            let (begun, ended) = (by_other(&begun), by_other(&ended));
+            let begun = by_other(&begun);
+            let ended = by_other(&ended);
             trial.check(
                 "the challenge and its end are told",
                 begun.is_some() && ended.is_some(),
@@ -187,7 +189,8 @@ fn an_address_fails_at_the_next_looks_alive() -> Case {
         generations: ONLY,
         run: Box::new(|trial| {
             trial.form(&Lab::of(3).second_network().file_group())?;
-            let (owner, resource) = (trial.owner("fs")?, trial.id("fs/ip")?);
+            let owner = trial.owner("fs")?;
+            let resource = trial.id("fs/ip")?;
             let mark = trial.mark();
             trial.fault(format!("{{ nic: {owner}/lan, do: down, for: 10m }}"))?;
             trial.run(secs(30));
@@ -293,7 +296,8 @@ fn the_heartbeat_ladder() -> Case {
         generations: ONLY,
         run: Box::new(|trial| {
             trial.form(&Lab::of(3))?;
-            let (mark, start) = (trial.mark(), trial.seen().at);
+            let mark = trial.mark();
+            let start = trial.seen().at;
             trial.fault("{ node: n3, do: power-off, for: 20s }")?;
             trial.run(secs(20));
             trial.within(EVENTUALLY, "the node is back", |seen| seen.up("n3"))?;

@@ -81,7 +81,8 @@ fn the_pending_timeout_of_a_type_holds_for_its_resources() -> Case {
                 seen.state(PROGRAM) == ResourceState::Offline
             })?;
             trial.slow(PROGRAM, secs(60))?;
-            let (id, mark) = (trial.id(PROGRAM)?, trial.mark());
+            let id = trial.id(PROGRAM)?;
+            let mark = trial.mark();
             trial.act("{ do: online, group: app }")?;
             trial.run(secs(40));
             let pending = enters(id, ResourceState::OnlinePending);

@@ -79,7 +79,8 @@ impl Timers {
     /// quarter of the token timeout, so the timeout may start that much before the fault. A round
     /// of consensus may have to be repeated.
     fn of_corosync(it: Corosync) -> Self {
-        let (token, consensus) = (it.token.as_millis(), it.consensus.as_millis());
+        let token = it.token.as_millis();
+        let consensus = it.consensus.as_millis();
         let from = format!("token {token} ms + 2 × consensus {consensus} ms");
         let removal = Bound::new(it.token * 3 / 4, it.token + it.consensus * 2, from);
         let removal = removal.plus("sync_timeout of the quorum device", it.device_timeout);
@@ -127,9 +128,12 @@ fn pending(trial: &mut Trial<'_>, of: &Of) -> Result<Step, Stop> {
 fn detection(trial: &mut Trial<'_>) -> Result<Bound, Stop> {
     let is_routed = trial.shape().is_some_and(|it| it.is_routed);
     let paths = ["SameSubnet", "CrossSubnet", "CrossSite"].into_iter();
-    let (mut least, mut most, mut from) = (Duration::MAX, Duration::ZERO, Vec::new());
+    let mut least = Duration::MAX;
+    let mut most = Duration::ZERO;
+    let mut from = Vec::new();
     for path in paths.take(if is_routed { 3 } else { 1 }) {
-        let (delay, threshold) = (format!("{path}Delay"), format!("{path}Threshold"));
+        let delay = format!("{path}Delay");
+        let threshold = format!("{path}Threshold");
         let Some(every) = trial.setting(&Of::Cluster, &delay)? else {
             continue;
         };

@@ -160,7 +160,8 @@ fn an_address_fails_at_once_with_its_interface() -> Case {
         generations: SINCE_2012R2,
         run: Box::new(|trial| {
             trial.form(&Lab::of(2).second_network().file_group())?;
-            let (owner, id) = (trial.owner("fs")?, trial.id("fs/ip")?);
+            let owner = trial.owner("fs")?;
+            let id = trial.id("fs/ip")?;
             let mark = trial.mark();
             trial.fault(format!("{{ nic: {owner}/lan, do: down, for: 10m }}"))?;
             trial.run(secs(60));

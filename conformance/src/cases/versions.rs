@@ -145,7 +145,8 @@ fn a_node_reaches_back_by_one_release() -> Case {
         generations: super::SINCE_2008,
         run: Box::new(|trial| {
             trial.form(&Lab::of(2).or_nodes(1..))?;
-            let (release, node) = (trial.generation(), Of::Node("n1".into()));
+            let release = trial.generation();
+            let node = Of::Node("n1".into());
             let before = Generation::ALL.into_iter().rev().find(|it| *it < release);
             let lowest = before.map(Generation::highest_version).unwrap_or_default();
             if trial.shape().is_none() {
@@ -215,7 +216,8 @@ fn the_level_rises_once_every_node_is_new() -> Case {
         run: Box::new(|trial| {
             let release = trial.generation();
             let next = after(release)?;
-            let (old, new) = (release.functional_level(), next.functional_level());
+            let old = release.functional_level();
+            let new = next.functional_level();
             let is = |trial: &mut Trial<'_>, level: u32| {
                 trial.has(&Of::Cluster, "ClusterFunctionalLevel", &level.to_string())
             };

@@ -100,7 +100,8 @@ impl Voters {
             },
         )?;
         let corosync = trial.shape().and_then(|it| it.corosync);
-        let (is_blind, seen) = (trial.is_rehearsal(), trial.seen());
+        let is_blind = trial.is_rehearsal();
+        let seen = trial.seen();
         nodes.retain(|(node, _)| seen.up(node) || is_blind);
         let witness_owner = seen.witness.as_ref().and_then(|it| it.owner.clone());
         nodes.sort_by_key(|(node, votes)| (Some(node) != witness_owner.as_ref(), *votes == 0));
@@ -179,7 +180,8 @@ impl Voters {
     /// Returns the fault that cuts the nodes `side` off from the others. `networks` is empty for
     /// all networks, or else a `, networks: [...]` entry to append to the partition.
     pub(super) fn cut(&self, side: &[String], networks: &str) -> String {
-        let (rest, side) = (self.without(side).join(", "), side.join(", "));
+        let rest = self.without(side).join(", ");
+        let side = side.join(", ");
         format!("{{ partition: {{ between: [[{rest}], [{side}]]{networks} }} }}")
     }
 

@@ -60,7 +60,8 @@ fn votes_follow_from_the_configuration() -> Case {
 }
 
 fn counts_its_votes(trial: &mut Trial<'_>) -> Result<(), Stop> {
-    let (configured, nodes) = (configured(trial)?, trial.nodes());
+    let configured = configured(trial)?;
+    let nodes = trial.nodes();
     configured.shown(trial, &nodes)?;
     trial.claim();
     let expected = configured.witness_weight(&nodes);
@@ -127,7 +128,8 @@ fn too_few_votes_end_the_cluster_service() -> Case {
 
 /// Powers or cuts these nodes off, and asserts that the others lose quorum.
 pub(super) fn falls(trial: &mut Trial<'_>, of: &Voters, lost: &[String]) -> Result<(), Stop> {
-    let (rest, mark) = (of.without(lost), trial.mark());
+    let rest = of.without(lost);
+    let mark = trial.mark();
     let has_events = trial.shape().is_none_or(|it| !it.is_pacemaker());
     let silence = of.silence(trial, lost);
     trial.fault(silence.unwrap_or_else(|_| of.cut(lost, "")))?;
@@ -180,7 +182,8 @@ fn leaves_and_returns(
     end: fn(&mut Trial<'_>, &str) -> Result<(), Stop>,
 ) -> Result<(), Stop> {
     trial.on_each(usual(2), |trial| {
-        let (configured, voters) = (configured(trial)?, Voters::read(trial)?);
+        let configured = configured(trial)?;
+        let voters = Voters::read(trial)?;
         let node = voters.victim(trial)?;
         end(trial, &node)?;
         configured.shown(trial, &voters.without(std::slice::from_ref(&node)))?;
@@ -265,7 +268,8 @@ fn a_stopped_cluster_forms_again_with_its_votes() -> Case {
         generations: SINCE_2012R2,
         run: Box::new(|trial| {
             trial.on_each(usual(1), |trial| {
-                let (configured, voters) = (configured(trial)?, Voters::read(trial)?);
+                let configured = configured(trial)?;
+                let voters = Voters::read(trial)?;
                 stop_all(trial)?;
                 trial.act("{ do: start, node: all }")?;
                 configured.shown(trial, &voters.names())

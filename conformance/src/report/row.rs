@@ -181,7 +181,8 @@ impl Row {
 impl fmt::Display for Row {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let why = self.why.as_deref().unwrap_or("no reason given");
-        let (name, title) = (self.name(), &self.title);
+        let name = self.name();
+        let title = &self.title;
         write!(f, "{}: {name} ({title})\n    {why}", self.label())
     }
 }

@@ -230,7 +230,8 @@ mod tests {
     #[test]
     fn a_row_has_the_expected_and_the_measured_value_and_its_source() {
         let report = run("looks-alive/a-script-is-called-at-its-own-interval");
-        let (text, page) = (Summary(&report).to_string(), Html(&report).to_string());
+        let text = Summary(&report).to_string();
+        let page = Html(&report).to_string();
         assert!(
             text.contains("interval of LooksAlive: expected 3.000 s, measured 3"),
             "{text}"

@@ -190,7 +190,8 @@ impl<W: Backend> Subject for BackendSubject<W> {
 
     fn cluster_log(&mut self, node: &str) -> Result<Vec<String>, Refusal> {
         let world = self.session()?.world();
-        let (entries, start) = (world.log.entries(), world.wall_start());
+        let entries = world.log.entries();
+        let start = world.wall_start();
         let logs = lab_report::cluster_log::of_all(&world.plan, entries, start);
         let log = logs.into_iter().find(|(name, _)| name == node);
         let (_, log) = log.ok_or_else(|| Refusal::Broken(format!("no node {node}")))?;
@@ -246,7 +247,8 @@ impl<W: Backend> Subject for BackendSubject<W> {
         let Some(session) = &mut self.session else {
             return false;
         };
-        let (seen, read) = (&mut self.seen, &mut self.read);
+        let seen = &mut self.seen;
+        let read = &mut self.read;
         session.run_until(bound, |session| {
             observe(session.world(), seen, read);
             until(seen)
@@ -300,7 +302,8 @@ fn observe(world: &dyn Backend, seen: &mut Observation, read: &mut usize) {
     let entries = world.log.entries();
     for entry in entries.get(*read..).unwrap_or_default() {
         if let EntryKind::Notice(node, notice) = &entry.what {
-            let (at, node) = (since_start(entry.at), plan.names.of_node(*node));
+            let at = since_start(entry.at);
+            let node = plan.names.of_node(*node);
             super::calls::record(&mut seen.calls, plan, (at, &node), notice);
             seen.events.push(Event {
                 at,
@@ -376,7 +379,9 @@ fn node_seen(world: &dyn Backend, id: NodeId, before: Option<&NodeSeen>) -> Node
                 QuorumState::Absent if snapshot.state == NodeState::Joining => false,
                 QuorumState::Absent => before.and_then(|it| it.votes).is_none_or(|it| it.held),
             };
-            let (have, needed, total) = (tally.have, tally.needed, tally.total);
+            let have = tally.have;
+            let needed = tally.needed;
+            let total = tally.total;
             Some(Votes {
                 model,
                 have,

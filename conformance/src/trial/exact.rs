@@ -106,7 +106,8 @@ impl Trial<'_> {
         is: T,
         expected: Exact<T>,
     ) -> Result<(), Stop> {
-        let (wanted, found) = (expected.value.words(), is.words());
+        let wanted = expected.value.words();
+        let found = is.words();
         self.mark_value(format!("{what} {wanted}"), Some(expected.evidence));
         if expected.evidence == Evidence::Inferred && is != expected.value && self.shape.is_some() {
             self.check_or_differ(&format!("{what} is {wanted}, and it is {found}"), false)?;

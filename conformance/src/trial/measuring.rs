@@ -21,7 +21,8 @@ impl Trial<'_> {
         is: T,
         expected: T,
     ) -> Result<(), Stop> {
-        let (wanted, found) = (expected.words(), is.words());
+        let wanted = expected.words();
+        let found = is.words();
         let text = format!("{what} is {wanted}, and it is {found}");
         self.offer((Weight::State, is == expected), what, wanted, found);
         self.assert(&text, is == expected)
@@ -48,7 +49,9 @@ impl Trial<'_> {
         (lower, upper): (Duration, Duration),
     ) -> Result<(), Stop> {
         let time = (shortest + longest) / 2;
-        let (least, most, took) = (lower.words(), upper.words(), time.words());
+        let least = lower.words();
+        let most = upper.words();
+        let took = time.words();
         let text = format!("{what} takes {least} to {most}, and it took {took}");
         // Allow for lateness on both sides: the start and the end of the measured time may each be
         // observed late.
@@ -79,7 +82,8 @@ impl Trial<'_> {
     /// # Errors
     /// Failed when it is not.
     pub fn interval(&mut self, what: &str, is: Duration, expected: Duration) -> Result<(), Stop> {
-        let (wanted, found) = (expected.words(), is.words());
+        let wanted = expected.words();
+        let found = is.words();
         let text = format!("{what} is called every {wanted}, and it is called every {found}");
         let holds = is.abs_diff(expected) <= expected / 5;
         self.offer(

@@ -129,7 +129,8 @@ impl Trial<'_> {
         timeout: Duration,
         mut until: impl FnMut(&Observation) -> bool,
     ) -> Option<Span> {
-        let (mut unmet, mut now) = (Duration::ZERO, Duration::ZERO);
+        let mut unmet = Duration::ZERO;
+        let mut now = Duration::ZERO;
         let mut poll = |seen: &Observation| {
             (unmet, now) = (now, seen.at);
             self.timeline.look(seen);

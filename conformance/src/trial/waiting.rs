@@ -48,7 +48,8 @@ impl Trial<'_> {
         what: &str,
         mut until: impl FnMut(&Observation) -> bool,
     ) -> Result<(), Stop> {
-        let (bound, began) = (self.lengthened(bound), self.subject.elapsed());
+        let bound = self.lengthened(bound);
+        let began = self.subject.elapsed();
         let mut was_false = false;
         let held = self.run_until(bound, |seen| {
             let holds = until(seen);

@@ -81,7 +81,8 @@ impl Open {
     }
 
     fn simulate(&self) -> anyhow::Result<Exit> {
-        let (mut labs, mut first) = (course::cards(), None);
+        let mut labs = course::cards();
+        let mut first = None;
         if let Some(path) = &self.file {
             let Some(lab) =
                 check::load_for(path, &self.variables, Some(Backend::Sim), Backend::Sim)

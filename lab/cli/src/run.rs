@@ -394,7 +394,8 @@ fn play_printing(
     let watched = io::stderr().is_terminal();
     let mut progress = |step: &Step| {
         if step.is_whole_round() {
-            let (seconds, verdict) = (step.until.0 / 1_000.0, step.verdict.label());
+            let seconds = step.until.0 / 1_000.0;
+            let verdict = step.verdict.label();
             print(&format!("at {seconds:.1} s, {}: {verdict}\n", step.place()));
         } else if watched && start.elapsed() > SILENCE {
             let seconds = step.at.0 / 1_000.0;

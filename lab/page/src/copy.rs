@@ -60,7 +60,8 @@ pub(crate) fn lab_file(
         if let SimpleStep::Do(action, _) = step
             && let Action::Operation(operation) = action
         {
-            let (operation, via) = (operation.clone(), None);
+            let operation = operation.clone();
+            let via = None;
             *action = Action::Request { operation, via };
         }
     }
@@ -151,7 +152,8 @@ fn is_declared(role: &str, lab: &Lab, steps: &[SimpleStep]) -> bool {
 
 /// Returns the claims that describe the end of a run.
 fn outcome(is_declared: &dyn Fn(&str) -> bool, session: &Session) -> Vec<Claim> {
-    let (end, names) = (session.observe(), &session.world().plan.names);
+    let end = session.observe();
+    let names = &session.world().plan.names;
     let mut claims = Vec::new();
     for (&group, seen) in &end.groups {
         let name = names.of_group(group);

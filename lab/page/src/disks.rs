@@ -12,7 +12,8 @@ pub(crate) fn holders(
     world: &dyn Backend,
     touched: &RolesToCheck,
 ) -> BTreeMap<DiskId, Option<NodeId>> {
-    let (plan, with_holder) = (&world.plan, |disk| (disk, world.holder(disk)));
+    let plan = &world.plan;
+    let with_holder = |disk| (disk, world.holder(disk));
     if touched.are_all {
         return plan.disks.iter().map(|it| with_holder(it.id)).collect();
     }
@@ -29,7 +30,8 @@ pub(crate) fn scenes(
 ) -> (BTreeMap<String, Option<String>>, BTreeMap<String, bool>) {
     let names = &world.plan.names;
     let name = |node: NodeId| names.of_node(node);
-    let (mut holders, mut dead) = (BTreeMap::new(), BTreeMap::new());
+    let mut holders = BTreeMap::new();
+    let mut dead = BTreeMap::new();
     for (disk, holder) in &seen.holders {
         let serves = seen.nodes.keys().any(|node| world.serves(*node, *disk));
         // An unreachable disk may still have a reservation, but its holder cannot use it.

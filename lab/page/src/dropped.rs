@@ -33,7 +33,8 @@ impl Request {
             let (source, _) = lab_file::read(&input.name, &input.bytes);
             return Ok(Opened::Lab(source.text().to_owned()));
         }
-        let (files, generation) = (self.files, None);
+        let files = self.files;
+        let generation = None;
         // Messages without the rest of their rows are still logs, unless they stand in a listing.
         let audited = (!has_rows).then(|| listing::Request { files, generation }.audit());
         match audited {

@@ -61,7 +61,8 @@ impl Request {
 
 impl File {
     pub(crate) fn input(&self) -> Result<Input, String> {
-        let (name, bytes) = (self.name.clone(), STANDARD.decode(&self.base64));
+        let name = self.name.clone();
+        let bytes = STANDARD.decode(&self.base64);
         let bytes = bytes.map_err(|why| format!("{name} is not valid base64: {why}"))?;
         Ok(Input { name, bytes })
     }

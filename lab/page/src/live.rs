@@ -59,8 +59,11 @@ impl RecentFrames {
     /// state, and later frames only changes.
     #[must_use]
     pub fn since(&self, time: f64, session: &Session) -> News {
-        let (lab, world, frames) = (session.lab(), session.world(), &self.recorder.frames);
-        let (mut card, mut clients) = (Card::of(lab), self.clients.timelines(world));
+        let lab = session.lab();
+        let world = session.world();
+        let frames = &self.recorder.frames;
+        let mut card = Card::of(lab);
+        let mut clients = self.clients.timelines(world);
         if lab.ticket.is_some() {
             // The file has the cause.
             card.text.clear();

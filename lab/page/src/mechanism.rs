@@ -66,7 +66,8 @@ impl Heartbeats {
     }
 
     fn silent_pairs(&self, world: &dyn Backend) -> Vec<(NodeId, NodeId)> {
-        let (live, networks) = (world.live(), &world.networks);
+        let live = world.live();
+        let networks = &world.networks;
         let is_hung = |node| self.hung.contains(node) && world.run_state(node) == RunState::Frozen;
         let hears = |me: NodeId, peer: NodeId| {
             (live.contains(peer) || is_hung(peer))

@@ -154,7 +154,8 @@ fn cuts_among(
     world: &dyn Backend,
     counts: &dyn Fn(Station) -> bool,
 ) -> BTreeMap<usize, Vec<Vec<String>>> {
-    let (networks, plan) = (&world.networks, &world.plan);
+    let networks = &world.networks;
+    let plan = &world.plan;
     let linked = |network| {
         let attached = networks.attached(network).iter();
         attached.filter(move |it| counts(*it) && networks.is_linked(*it, network))

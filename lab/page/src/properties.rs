@@ -78,7 +78,8 @@ fn object_key(key: &str) -> &str {
 }
 
 fn objects(plan: &Plan) -> impl Iterator<Item = Object> {
-    let (model, nodes) = (&plan.model, plan.settings.nodes.keys());
+    let model = &plan.model;
+    let nodes = plan.settings.nodes.keys();
     let networks = (0..).map(NetworkId).take(plan.names.networks.len());
     std::iter::once(Object::Cluster)
         .chain(nodes.map(|&node| Object::Node { node }))

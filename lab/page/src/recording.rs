@@ -338,7 +338,9 @@ impl Recorder {
         mut report: RunReport,
         since: f64,
     ) -> Recording {
-        let (lab, world, mut frames) = (session.lab(), session.world(), self.frames);
+        let lab = session.lab();
+        let world = session.world();
+        let mut frames = self.frames;
         let cut_short = frames.len() >= FRAMES_MAX;
         let summary = match self.hides_causes {
             true => Vec::new(),
@@ -377,7 +379,8 @@ impl Recorder {
     fn read_new_entries(&mut self, world: &dyn Backend) -> Vec<TimelineLine> {
         let first = self.heard;
         let new = world.log.unread(&mut self.heard);
-        let (plan, hides_causes) = (&world.plan, self.hides_causes);
+        let plan = &world.plan;
+        let hides_causes = self.hides_causes;
         // An administrator has the nodes' logs, but no record of what was done to the lab.
         let is_shown = |entry: &Entry| !hides_causes || matches!(entry.what, EntryKind::Notice(..));
         let is_past = hides_causes && first == 0;

@@ -60,7 +60,8 @@ impl RunRequest {
             replay.advance(Some(self.until), watch)?;
             return replay.into_recording(self);
         }
-        let ((mut session, seed), mut recorder) = (self.open(false)?, Recorder::default());
+        let (mut session, seed) = self.open(false)?;
+        let mut recorder = Recorder::default();
         let report = lab_player::play_shown(
             &mut session,
             seed,

@@ -240,7 +240,8 @@ impl Scenery {
 
     /// Observes all nodes, and the groups and disks that may have changed.
     fn observe(&mut self, world: &dyn Backend, touched: &RolesToCheck) -> Observation {
-        let (observer, plan) = (Observer::of(world), &world.plan);
+        let observer = Observer::of(world);
+        let plan = &world.plan;
         let nodes = plan.all().iter().map(|it| (it, observer.node(it)));
         let mut nodes = nodes.collect();
         self.logged.complete_nodes(&mut nodes);

@@ -82,7 +82,8 @@ impl Inputs {
     }
 
     fn changed_outside(&mut self, world: &dyn Backend, groups: &BTreeSet<GroupId>) -> Vec<GroupId> {
-        let (model, products) = (&world.plan.model, world.outside.products());
+        let model = &world.plan.model;
+        let products = world.outside.products();
         let mut changed = Vec::new();
         for (id, settings) in groups.iter().flat_map(|it| model.of_group(*it)) {
             let nodes = really_on(world, id);
@@ -152,7 +153,8 @@ scenario:
     fn assert_same_frames(lab: Lab) {
         let name = lab.name.clone();
         let mut session = sim::open(lab, sim::Options::new(1)).unwrap();
-        let (mut sparing, mut thorough) = (Recorder::default(), Recorder::default());
+        let mut sparing = Recorder::default();
+        let mut thorough = Recorder::default();
         let _report = lab_player::play_watched(&mut session, 1, &mut |_| {}, &mut |world| {
             thorough.scenery.inputs = Inputs::default();
             thorough.scenery.cursor = Default::default();

@@ -143,7 +143,8 @@ impl Configuration {
         settings: Option<&settings::Settings>,
         before: Option<&Self>,
     ) -> Self {
-        let (plan, authority) = (&world.plan, authority(world));
+        let plan = &world.plan;
+        let authority = authority(world);
         let state = |(id, name): (NetworkId, &String)| {
             let state = authority?.networks.get(&id).copied();
             Some((name.clone(), state.unwrap_or(NetworkState::Up).label()))
@@ -369,7 +370,8 @@ impl Group {
 
 fn group(world: &dyn Backend, id: GroupId) -> Option<Group> {
     let plan = &world.plan;
-    let (model, settings) = (&plan.model, plan.model.groups.get(&id)?);
+    let model = &plan.model;
+    let settings = plan.model.groups.get(&id)?;
     let resources = model.of_group(id).map(|(_, settings)| Resource {
         name: settings.name.clone(),
         r#type: settings.type_name().to_owned(),

@@ -49,7 +49,8 @@ pub(super) fn select<'a>(
         ..Selection::default()
     };
     for stage in slow {
-        let (state, passes) = (now.state_of(stage), passed.of(stage));
+        let state = now.state_of(stage);
+        let passes = passed.of(stage);
         if passes.iter().flatten().any(|it| *it == state) {
             continue;
         }
@@ -100,7 +101,8 @@ impl fmt::Display for Selection {
             )?,
         }
         if self.as_in_commit > 0 {
-            let (count, commit) = (self.as_in_commit, &self.commit);
+            let count = self.as_in_commit;
+            let commit = &self.commit;
             writeln!(
                 f,
                 "{count} others have no pass on this computer, but are unchanged since {commit}."

@@ -97,7 +97,8 @@ fn run_stages(table: Vec<Stage>, wanted: BTreeSet<String>, options: &Options) ->
     if let Some((passed, files)) = &records {
         slow().try_for_each(|it| passed.begin(it, files))?;
     }
-    let (runner, start) = (Runner::in_workspace(options)?, Instant::now());
+    let runner = Runner::in_workspace(options)?;
+    let start = Instant::now();
     let interruption = runner.interruption.clone();
     ctrlc::set_handler(move || interruption.request())?;
     let outcomes = runner.run(&stages, |outcome| {

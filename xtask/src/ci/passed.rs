@@ -36,7 +36,8 @@ impl Passed {
     /// Withdraws the pass with these inputs before a stage runs again, so that a failure or an
     /// interruption leaves it to be repeated.
     pub(super) fn begin(&self, stage: &Stage, files: &Files) -> Result<()> {
-        let (folder, state) = (self.0.join(&stage.name), files.state_of(stage));
+        let folder = self.0.join(&stage.name);
+        let state = files.state_of(stage);
         let context = || format!("change {}; XDG_CACHE_HOME moves it", folder.display());
         fs::create_dir_all(&folder).with_context(context)?;
         let path = self.path(stage, &state);

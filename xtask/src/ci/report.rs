@@ -44,7 +44,8 @@ impl Report {
     }
 
     fn closing_line(&self) -> String {
-        let (passed, failed) = (self.count(|it| *it == Verdict::Passed), self.failed());
+        let passed = self.count(|it| *it == Verdict::Passed);
+        let failed = self.failed();
         let skipped = self.outcomes.len() - passed - failed;
         match skipped {
             0 => format!("{passed} passed, {failed} failed"),
@@ -57,7 +58,8 @@ impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "{:<NAME_WIDTH$}seconds      CPU  verdict", "stage")?;
         for it in &self.outcomes {
-            let (seconds, cpu) = (it.took.as_secs_f64(), it.cpu_seconds);
+            let seconds = it.took.as_secs_f64();
+            let cpu = it.cpu_seconds;
             writeln!(
                 f,
                 "{:<NAME_WIDTH$}{seconds:>7.1}{cpu:>9.1}  {}",

@@ -103,7 +103,8 @@ impl Runner {
                     let failed = outcomes.iter().find(|it| {
                         stage.needs.contains(&it.name) && matches!(it.verdict, Verdict::Failed(_))
                     });
-                    let (failed, sender) = (failed.map(|it| it.name.clone()), sender.clone());
+                    let failed = failed.map(|it| it.name.clone());
+                    let sender = sender.clone();
                     let port = FIRST_PORT + PORTS * place(&stage.name);
                     let limit = time_limit(stage, stages, cores);
                     scope.spawn(move || sender.send(self.run_stage(stage, port, limit, failed)));
@@ -134,7 +135,8 @@ impl Runner {
         limit: usize,
         failed: Option<String>,
     ) -> (Outcome, String) {
-        let (name, start) = (stage.name.clone(), Instant::now());
+        let name = stage.name.clone();
+        let start = Instant::now();
         let file = name.replace(':', "-");
         let [log, times] = ["log", "times"].map(|it| self.logs.join(format!("{file}.{it}")));
         let not_run = |why: String| (Verdict::Failed(why), String::new());

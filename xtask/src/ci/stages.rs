@@ -88,7 +88,8 @@ impl Stage {
 
 /// Replaces the names of areas by their paths. An area may name other areas.
 fn paths_of(inputs: &BTreeSet<String>, areas: &Lists) -> BTreeSet<String> {
-    let (mut open, mut seen) = (Vec::from_iter(inputs), BTreeSet::new());
+    let mut open = Vec::from_iter(inputs);
+    let mut seen = BTreeSet::new();
     while let Some(input) = open.pop() {
         if seen.insert(input.clone()) {
             open.extend(areas.get(input).into_iter().flatten());

@@ -111,7 +111,8 @@ fn signal(processes: impl IntoIterator<Item = Pid>, signal: Signal) {
 
 fn descendants() -> BTreeSet<Pid> {
     let all = Vec::from_iter(processes());
-    let (mut found, mut open) = (BTreeSet::new(), vec![Pid::this()]);
+    let mut found = BTreeSet::new();
+    let mut open = vec![Pid::this()];
     while let Some(next) = open.pop() {
         let children = all.iter().filter(|(_, parent)| *parent == next);
         open.extend(

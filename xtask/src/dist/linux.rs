@@ -23,7 +23,8 @@ const COMPLETIONS: [(&str, &str); 3] = [
 /// embed.
 pub(super) fn build(module: &Path) -> Result<PathBuf> {
     let host = program::output("rustc", &["--print", "host-tuple"])?;
-    let (host, machine) = (host.trim(), std::env::consts::ARCH);
+    let host = host.trim();
+    let machine = std::env::consts::ARCH;
     let old = tree::root().join(format!(
         "target/tools/old-glibc/{machine}-conda-linux-gnu/sysroot"
     ));
@@ -36,7 +37,8 @@ pub(super) fn build(module: &Path) -> Result<PathBuf> {
         // but at run time the user's own libgcc_s is loaded.
         "-Clink-arg=-Wl,--allow-shlib-undefined".to_owned(),
     ];
-    let (rust_flags, c_flags) = (rust_flags.join("\u{1f}"), format!("--sysroot={root}"));
+    let rust_flags = rust_flags.join("\u{1f}");
+    let c_flags = format!("--sysroot={root}");
     let mut environment = vec![("LOOKSALIVE_MODULE", shown(module))];
     if old.is_dir() {
         environment.extend([

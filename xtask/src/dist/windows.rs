@@ -23,10 +23,8 @@ pub(super) fn make(module: &Path, folder: &Path) -> Result<()> {
         return Ok(());
     }
     let built = super::build(TARGET, "windows", &[("LOOKSALIVE_MODULE", shown(module))])?;
-    let (files, name) = (
-        folder.join("root"),
-        format!("looksalive-{VERSION}-windows-x64.zip"),
-    );
+    let files = folder.join("root");
+    let name = format!("looksalive-{VERSION}-windows-x64.zip");
     copy_texts(&files)?;
     fs::copy(built.join("looksalive.exe"), files.join("looksalive.exe"))?;
     let zip = folder.join(&name);

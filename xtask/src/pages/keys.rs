@@ -58,7 +58,8 @@ impl<'a> Walk<'a> {
 
     fn table(&mut self, name: &str, prefix: &str) -> String {
         let mapping = &self.definitions[name];
-        let (keys, required) = (&mapping["properties"], &mapping["required"]);
+        let keys = &mapping["properties"];
+        let required = &mapping["required"];
         let mut text = "| key | meaning | values |\n| --- | --- | --- |\n".to_owned();
         for (key, value) in keys.as_object().into_iter().flatten() {
             let about = value["description"]

@@ -23,7 +23,8 @@ fn differences(own: &str, whole: &str) -> Vec<Problem> {
         let lines = tree.lines().map(|it| it.trim_end_matches(" (*)"));
         lines.filter_map(|it| it.rsplit_once(':')).collect()
     }
-    let (own, whole) = (libraries(own), libraries(whole));
+    let own = libraries(own);
+    let whole = libraries(whole);
     let problem = |(package, _): &(&str, &str)| {
         let (_, features) = whole.iter().find(|(name, _)| *name == *package)?;
         let text = format!("[dev-dependencies] must give {package} the features {features}");

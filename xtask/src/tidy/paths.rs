@@ -4,7 +4,8 @@ use super::Problem;
 use std::collections::BTreeMap;
 
 pub(super) fn check<'a>(paths: impl Iterator<Item = &'a str>) -> Vec<Problem> {
-    let (mut seen, mut found) = (BTreeMap::new(), Vec::new());
+    let mut seen = BTreeMap::new();
+    let mut found = Vec::new();
     for path in paths {
         let mut add = |text| found.push(Problem::new(path, 1, "windows-path", text));
         if let Some(name) = path.split('/').find(|it| is_refused(it)) {

@@ -34,7 +34,8 @@ pub(super) fn check(tree: &Tree) -> Vec<Problem> {
     let mut unseen: BTreeMap<_, (&str, _)> =
         tree.ending("Cargo.toml").filter_map(package).collect();
     unseen.remove(PLATFORM);
-    let (mut open, mut found) = (vec![PROGRAM.to_owned()], Vec::new());
+    let mut open = vec![PROGRAM.to_owned()];
+    let mut found = Vec::new();
     while let Some(name) = open.pop() {
         let Some((path, manifest)) = unseen.remove(&name) else {
             continue;

@@ -270,7 +270,8 @@ fn an_arrow_that_the_table_does_not_list_is_named() {
         format!("[package]\nname = \"{name}\"\n[dependencies]\n{deps}\n[lints]\nworkspace = true\n")
     };
     let check = |middle: &str| {
-        let (base, middle) = (package("base", ""), package("middle", middle));
+        let base = package("base", "");
+        let middle = package("middle", middle);
         let top = package("top", "");
         let tree = Tree::from([
             ("b/Cargo.toml", base.as_str()),

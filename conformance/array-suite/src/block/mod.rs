@@ -42,7 +42,8 @@ impl Device {
             }
             None => text.starts_with("/dev/").then_some((None, text))?,
         };
-        let (host, path) = (Host { ssh, sudo }, path.to_owned());
+        let host = Host { ssh, sudo };
+        let path = path.to_owned();
         Some(Self { host, path })
     }
 

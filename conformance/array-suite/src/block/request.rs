@@ -62,7 +62,8 @@ pub(super) fn check_condition(sense: Sense) -> Answer {
 }
 
 pub(super) fn status(status: u8) -> Answer {
-    let (sense, data) = (None, Vec::new());
+    let sense = None;
+    let data = Vec::new();
     Answer {
         status,
         sense,

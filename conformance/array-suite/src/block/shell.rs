@@ -75,7 +75,8 @@ impl Output {
 
     /// Returns an error message that quotes the tool.
     pub(super) fn failure(&self, tool: &str) -> String {
-        let (code, messages) = (self.code, one_line(&self.messages));
+        let code = self.code;
+        let messages = one_line(&self.messages);
         format!("{tool} ended with {code}: {messages}")
     }
 }

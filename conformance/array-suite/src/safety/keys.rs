@@ -72,10 +72,8 @@ pub(super) fn remove(lun: &mut Lun, which: Which) -> Result<(), Problem> {
 /// Removes keys through one host, and returns whether no key at all is left.
 fn evict(host: &mut Host, which: Which) -> Result<bool, Problem> {
     let rule = "keys must be removable";
-    let (register, unregister) = (
-        Out::new(REGISTER_AND_IGNORE, 0, CLEANER),
-        Out::new(REGISTER_AND_IGNORE, 0, 0),
-    );
+    let register = Out::new(REGISTER_AND_IGNORE, 0, CLEANER);
+    let unregister = Out::new(REGISTER_AND_IGNORE, 0, 0);
     let mut keys = host.keys(rule)?;
     // A defective array keeps a reservation whose holder has unregistered.
     let is_left_over = |(holder, _): (u64, u8)| !which.of(&[holder]).is_empty();

@@ -54,7 +54,8 @@ impl Survey {
     /// Surveys the LUN through every host, since the hosts may not all see the same disk.
     fn take(lun: &mut Lun) -> Result<Self, Problem> {
         lun.capacity = Capacity::read(&mut lun.hosts[0])?;
-        let (mut survey, size) = (Self::default(), lun.capacity);
+        let mut survey = Self::default();
+        let size = lun.capacity;
         lun.each_view(|host| {
             same_size(host, size)?;
             let seen = host.registrations()?;
@@ -86,7 +87,8 @@ impl Survey {
 
     /// Returns the reason why the LUN must not be written to, if there is one.
     fn refusal(&self, lun: &Lun, options: &Options) -> Option<String> {
-        let (name, serial) = (lun.name(), &lun.identity.serial);
+        let name = lun.name();
+        let serial = &lun.identity.serial;
         let keys = foreign(&self.found.keys);
         let keys =
             (!keys.is_empty()).then(|| format!("foreign registrations ({})", keys_text(&keys)));
@@ -171,7 +173,8 @@ impl Guard {
             refusal.map_or(Ok(()), |why| Err(Unprepared::Refused(why)))?;
         }
         let mut scratch = read_scratch(lun).map_err(failed)?;
-        let (name, block) = (lun.name(), scratch.block());
+        let name = lun.name();
+        let block = scratch.block();
         if scratch.is_marked() {
             // The block holds the test data of a killed run. If this machine lacks the saved
             // original, leave that data, so that the machine with the copy can still restore it.

@@ -55,7 +55,8 @@ pub(crate) fn protect(
     context: (&Options, Announce<'_>),
     tests: impl FnOnce(&mut [Lun], Vec<Scratch>),
 ) -> Protection {
-    let (mut protection, mut guards) = (Protection::default(), Vec::new());
+    let mut protection = Protection::default();
+    let mut guards = Vec::new();
     context.0.transcript.heading("safety checks");
     let ran = catch_unwind(AssertUnwindSafe(|| {
         let scratches = prepare(luns, context, &mut protection.usages, &mut guards);
@@ -104,7 +105,8 @@ fn refuse(luns: &[Lun], surveys: &[Survey], options: &Options) -> Result<(), Str
     // A serial number that matches nothing suggests that the address is not the intended one.
     if !options.serials.is_empty() && !luns.iter().any(|lun| is_named(lun, options)) {
         let serials: Vec<&str> = luns.iter().map(|it| it.identity.serial.as_str()).collect();
-        let (given, found) = (options.serials.join(", "), serials.join(", "));
+        let given = options.serials.join(", ");
+        let found = serials.join(", ");
         return Err(format!(
             "--serial says {given}, but the serial number is {found}; check the address"
         ));

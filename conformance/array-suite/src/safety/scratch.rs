@@ -86,7 +86,8 @@ impl Scratch {
 
     /// Returns new contents for the block, which differ from all earlier ones throughout.
     pub(crate) fn mark(&self) -> Vec<u8> {
-        let (process, number) = (std::process::id(), MARKS.fetch_add(1, Ordering::Relaxed));
+        let process = std::process::id();
+        let number = MARKS.fetch_add(1, Ordering::Relaxed);
         let head = [MAGIC, digest(&self.original).as_bytes()].concat();
         let filler = format!(" {process}-{number}").into_bytes();
         let bytes = head.into_iter().chain(filler.into_iter().cycle());

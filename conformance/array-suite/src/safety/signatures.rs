@@ -61,7 +61,8 @@ const SPREAD_PIECES: u64 = 32;
 pub(super) fn find(host: &mut Host, size: Capacity) -> Result<Option<&'static str>, Problem> {
     let piece_blocks = PIECE_BYTES / size.block_bytes;
     let piece_bytes = piece_blocks * size.block_bytes;
-    let (mut head, mut has_data) = (Vec::new(), false);
+    let mut head = Vec::new();
+    let mut has_data = false;
     for piece in sample(size.blocks.div_ceil(piece_blocks as u64)) {
         if has_data && piece >= HEAD_PIECES {
             break;

@@ -19,7 +19,8 @@ use crate::safety::own_key;
 /// Checks that a live owner keeps its disk, and a silent owner loses it. Then every node defends
 /// the disk once more, without the waits.
 pub(super) fn against_the_clock(disk: &mut Disk<'_>) -> Outcome {
-    let (options, scratch) = (disk.options, &disk.scratch);
+    let options = disk.options;
+    let scratch = &disk.scratch;
     let interval = options.timing.interval;
     let (owner, challenger) = pair(&mut disk.lun.hosts, 0);
     owner.acquire(A)?;
@@ -40,7 +41,8 @@ pub(super) fn against_the_clock(disk: &mut Disk<'_>) -> Outcome {
         slowest = slowest.max(defend(owner, challenger, Duration::ZERO, options)?);
         owner.clear(A)
     })?;
-    let (took, limit) = (slowest.as_secs_f64() * 1e3, options.timing.limit);
+    let took = slowest.as_secs_f64() * 1e3;
+    let limit = options.timing.limit;
     let text = format!("slowest defence {took:.0} ms of {limit:.0?}");
     Ok(Remark::Note(text))
 }
@@ -57,17 +59,17 @@ fn defend(
     challenger.register(B)?;
     let challenged = Instant::now();
     wait_until(challenged + interval, options)?;
-    let (start, rule) = (
-        Instant::now(),
-        "the owner must be able to remove a challenger",
-    );
+    let start = Instant::now();
+    let rule = "the owner must be able to remove a challenger";
     owner.sees_keys("the owner must see a challenger's key", &[A, B])?;
     owner.succeeds(rule, &preempt(A, B))?;
-    let (took, limit) = (start.elapsed(), options.timing.limit);
+    let took = start.elapsed();
+    let limit = options.timing.limit;
     if took > limit {
         let rule = "the owner's READ KEYS and PREEMPT must end before the challenger's wait";
         let command = Command::reserve_out(&preempt(A, B));
-        let (expected, actual) = (format!("done in {limit:.1?}"), format!("{took:.1?}"));
+        let expected = format!("done in {limit:.1?}");
+        let actual = format!("{took:.1?}");
         return Err(owner.wrong(rule, &command, expected, actual));
     }
     wait_until(challenged + 2 * interval, options)?;
@@ -95,7 +97,8 @@ const ROUNDS_MAX: u32 = 100;
 
 /// Checks that of nodes that want the disk at the same time, exactly one gets it.
 pub(super) fn contest(disk: &mut Disk<'_>) -> Outcome {
-    let (start, mut rounds) = (Instant::now(), 0);
+    let start = Instant::now();
+    let mut rounds = 0;
     while rounds < ROUNDS_MIN || rounds < ROUNDS_MAX && start.elapsed() < CONTEST {
         round(&mut disk.lun.hosts)?;
         rounds += 1;

@@ -30,15 +30,14 @@ pub(super) fn failover(disks: &mut [Disk<'_>]) -> Vec<Outcome> {
     let Some(failover) = disks[0].options.controller_failover.clone() else {
         return vec![Ok(Remark::NotTested("needs --controller-failover"))];
     };
-    let (all_owned, triggered) = (Barrier::new(disks.len()), Arc::new(Triggered::new()));
+    let all_owned = Barrier::new(disks.len());
+    let triggered = Arc::new(Triggered::new());
     in_parallel(disks, |disk| {
         let mark = reconnect::own(disk);
         if all_owned.wait().is_leader() {
-            let (trigger, triggered, is_owned) = (
-                Arc::clone(&failover.trigger),
-                Arc::clone(&triggered),
-                mark.is_ok(),
-            );
+            let trigger = Arc::clone(&failover.trigger);
+            let triggered = Arc::clone(&triggered);
+            let is_owned = mark.is_ok();
             // Not joined, so that Ctrl-C need not wait for the operator.
             thread::spawn(move || {
                 let result = if is_owned {
@@ -84,9 +83,12 @@ impl Owner {
         triggered: &Triggered,
         timeout: Duration,
     ) -> Result<(), Problem> {
-        let (interval, mut served_at, mut path) = (disk.options.timing.interval, Instant::now(), 0);
+        let interval = disk.options.timing.interval;
+        let mut served_at = Instant::now();
+        let mut path = 0;
         while !disk.options.interrupt.load(Ordering::SeqCst) {
-            let (node, ended_at) = (&mut disk.lun.hosts[0], triggered.get().map(|(at, _)| *at));
+            let node = &mut disk.lun.hosts[0];
+            let ended_at = triggered.get().map(|(at, _)| *at);
             let host = match node.paths.len() {
                 0 => node,
                 count => &mut node.paths[path % count],
@@ -123,9 +125,11 @@ impl Owner {
     /// Checks the reservation and the last write, and writes again; `None` if the path does not
     /// serve.
     fn round(&mut self, host: &mut Host, scratch: &Scratch) -> Option<Result<(), Problem>> {
-        let (query, read) = (Command::read_reservation(), scratch.read_command());
+        let query = Command::read_reservation();
+        let read = scratch.read_command();
         let mut fetch = |it| Some(host.send(it).ok().filter(|it| it.status == GOOD)?.data);
-        let (data, held) = (fetch(&read)?, Bench::reservation(&fetch(&query)?)?);
+        let data = fetch(&read)?;
+        let held = Bench::reservation(&fetch(&query)?)?;
         if held != Some((A, TYPE)) {
             return Some(Err(host.wrong(
                 KEPT,

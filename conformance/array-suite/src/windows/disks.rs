@@ -84,7 +84,8 @@ fn one_disk(disks: &mut [Disk<'_>], at: usize) -> Outcome {
         .enumerate()
         .filter(|(place, _)| *place != at)
     {
-        let (host, read) = (&mut other.lun.hosts[0], other.scratch.read_command());
+        let host = &mut other.lun.hosts[0];
+        let read = other.scratch.read_command();
         let rule = "a disk must have the same identity on every node and path";
         if other.scratch.contents(host, rule)? == mark {
             let expected = format!("the data of {}", other.lun.names[0]);

@@ -6,7 +6,8 @@ use crate::host::Host;
 use crate::safety::Scratch;
 
 pub(super) fn paths_and_sessions(disk: &mut Disk<'_>) -> Outcome {
-    let (lun, scratch) = (&mut *disk.lun, &disk.scratch);
+    let lun = &mut *disk.lun;
+    let scratch = &disk.scratch;
     each_pair(&mut lun.hosts, |a, b| match a.paths.is_empty() {
         true => Ok(()),
         false => every_path(a, b, scratch),

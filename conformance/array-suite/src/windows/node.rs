@@ -93,17 +93,20 @@ impl Host {
     }
 
     pub(super) fn sees_owner(&mut self, rule: &str, key: Option<u64>) -> Step {
-        let (expected, actual) = (key.map(|key| (key, TYPE)), self.reservation(rule)?);
+        let expected = key.map(|key| (key, TYPE));
+        let actual = self.reservation(rule)?;
         if expected == actual {
             return Ok(());
         }
-        let (expected, actual) = (reservation_text(expected), reservation_text(actual));
+        let expected = reservation_text(expected);
+        let actual = reservation_text(actual);
         Err(self.wrong(rule, &Command::read_reservation(), expected, actual))
     }
 
     /// Asserts the set of keys, ignoring duplicates: a key is listed once for each path.
     pub(super) fn sees_keys(&mut self, rule: &str, keys: &[u64]) -> Step {
-        let (expected, actual) = (distinct(keys), distinct(&self.keys(rule)?));
+        let expected = distinct(keys);
+        let actual = distinct(&self.keys(rule)?);
         if expected == actual {
             return Ok(());
         }

@@ -43,11 +43,9 @@ pub(super) fn own(disk: &mut Disk<'_>) -> Result<Vec<u8>, Problem> {
 
 /// Waits until every path answers again.
 pub(super) fn await_paths(disk: &mut Disk<'_>, limit: Duration) -> Step {
-    let (end, probe, options) = (
-        Instant::now() + limit,
-        Command::read_reservation(),
-        disk.options,
-    );
+    let end = Instant::now() + limit;
+    let probe = Command::read_reservation();
+    let options = disk.options;
     disk.lun.each_port(|host| {
         while !host.send(&probe).is_ok_and(|it| it.status == answer::GOOD)
             && Instant::now() < end
@@ -63,7 +61,8 @@ pub(super) fn await_paths(disk: &mut Disk<'_>, limit: Duration) -> Step {
 /// Checks the state that [`own`] has made, and clears it.
 pub(super) fn is_as_before(disk: &mut Disk<'_>, mark: &[u8]) -> Outcome {
     super::disks::same_identity(disk)?;
-    let ((owner, other), scratch) = (pair(&mut disk.lun.hosts, 0), &disk.scratch);
+    let (owner, other) = pair(&mut disk.lun.hosts, 0);
+    let scratch = &disk.scratch;
     other.sees_owner(KEPT, Some(A))?;
     other.sees_keys(KEPT, &[A])?;
     other.is_fenced(KEPT, scratch)?;

@@ -289,7 +289,9 @@ impl Validation {
         tests: &[TestResult],
     ) -> fmt::Result {
         let note = test.note.as_ref().map(|note| format!(" ({note})"));
-        let (status, name, note) = (test.status, test.name, note.unwrap_or_default());
+        let status = test.status;
+        let name = test.name;
+        let note = note.unwrap_or_default();
         writeln!(f, "{status:<12}{name}{note}")?;
         let Some(LunFailure { lun, failure }) = test.failures.first() else {
             return Ok(());
@@ -319,7 +321,8 @@ impl Validation {
     }
 
     fn write_tool(&self, f: &mut fmt::Formatter<'_>, tool: &ToolResult) -> fmt::Result {
-        let (name, verdict) = (tool.name, tool.verdict);
+        let name = tool.name;
+        let verdict = tool.verdict;
         writeln!(
             f,
             "Above is the array over its single paths. Through the host's {name}: {verdict}"
@@ -350,7 +353,8 @@ impl fmt::Display for Status {
 
 impl fmt::Display for LunSummary {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (subjects, product) = (self.subjects.join(", "), &self.product);
+        let subjects = self.subjects.join(", ");
+        let product = &self.product;
         write!(f, "{subjects}\n  {product}, serial {}", self.serial)?;
         if self.bytes >= 1 << 20 {
             write!(f, ", {} MiB", self.bytes >> 20)?;

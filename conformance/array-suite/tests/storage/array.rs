@@ -47,7 +47,8 @@ impl Array {
     }
 
     pub(crate) fn nexus(&self, host: u8, session: u8) -> Nexus {
-        let (array, name) = (self.clone(), format!("iqn.2024-01.example:{host}"));
+        let array = self.clone();
+        let name = format!("iqn.2024-01.example:{host}");
         let port = InitiatorPort::new(name, Isid([0x80, 0, 0, 0, 0, session]));
         Nexus {
             array,
@@ -127,7 +128,8 @@ impl Nexus {
 pub(crate) const CONFLICT: u8 = 0x18;
 
 pub(crate) fn status(status: u8) -> Answer {
-    let (sense, data) = (None, Vec::new());
+    let sense = None;
+    let data = Vec::new();
     Answer {
         status,
         sense,

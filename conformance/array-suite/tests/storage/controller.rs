@@ -10,8 +10,11 @@ use crate::array::{Array, options, pass, validate};
 
 /// The failover costs one read its connection; `damage` happens meanwhile.
 fn failover(damage: fn(&Array), result: Result<(), String>, seconds: u64) -> Validation {
-    let (array, is_due) = (Array::new("one"), Arc::new(AtomicBool::new(false)));
-    let (damaged, due, before) = (array.clone(), is_due.clone(), array.state());
+    let array = Array::new("one");
+    let is_due = Arc::new(AtomicBool::new(false));
+    let damaged = array.clone();
+    let due = is_due.clone();
+    let before = array.state();
     let owner = array.host(1).with(move |paths, cdb, data| {
         if cdb[0] == 0x28 && due.swap(false, SeqCst) {
             damage(&damaged);
@@ -33,7 +36,8 @@ fn failover(damage: fn(&Array), result: Result<(), String>, seconds: u64) -> Val
 }
 
 fn forget(array: &Array) {
-    let (nexus, mut keys) = (array.nexus(9, 0), [0; 24]);
+    let nexus = array.nexus(9, 0);
+    let mut keys = [0; 24];
     (keys[7], keys[15]) = (9, 9);
     for action in [6, 3] {
         nexus.insist(&[0x5f, action, 0, 0, 0, 0, 0, 0, 24, 0], &keys);

@@ -69,7 +69,8 @@ fn holder(path: &Nexus) -> Option<u64> {
 
 #[test]
 fn healthy_storage_is_fit_in_every_shape() {
-    let (one, two) = (Array::new("one"), Array::new("two"));
+    let one = Array::new("one");
+    let two = Array::new("two");
     let device = |host| Host {
         sessions: None,
         ..host
@@ -126,7 +127,8 @@ fn no_reservations() {
 
 #[test]
 fn each_gateway_has_its_own_reservations() {
-    let (disk, gateway) = (Array::new("one"), Array::new("one"));
+    let disk = Array::new("one");
+    let gateway = Array::new("one");
     let own = gateway.nexus(2, 0);
     let second = disk.host(2).with(move |paths, cdb, data| match cdb[0] {
         0x5e | 0x5f => Ok(own.send(cdb, data)),
@@ -308,7 +310,9 @@ fn the_identity_is_missing_or_shared_or_differs() {
         [0x12, 1, 0x83, ..] => Ok(check(5, 0x2400)),
         _ => pass(paths, cdb, data),
     });
-    let (one, twin, other) = (Array::new("one"), Array::new("one"), Array::new("other"));
+    let one = Array::new("one");
+    let twin = Array::new("one");
+    let other = Array::new("other");
     fails_first(VPD, &one, [one.hosts(2), twin.hosts(2)].concat());
     assert!(twin.state() == other.state());
     fails_first(VPD, &one, vec![one.host(1), other.host(2)]);
@@ -434,7 +438,8 @@ fn a_reservation_that_outlives_its_registration_is_named_as_the_cause() {
     let array = Array::new("one");
     // The reservation passes to a session that is gone, and its key is not listed.
     let hides = |paths: &[Nexus], cdb: &[u8], data: &[u8]| {
-        let (before, mut reply) = (holder(&paths[0]), pass(paths, cdb, data)?);
+        let before = holder(&paths[0]);
+        let mut reply = pass(paths, cdb, data)?;
         if matches!(cdb, [0x5f, 0 | 6, ..]) && before.is_some() && holder(&paths[0]).is_none() {
             paths[0]
                 .array

@@ -99,7 +99,8 @@ fn any_data_in_the_sample_needs_the_serial_number() {
 
 #[test]
 fn the_loss_of_foreign_keys_needs_the_serial_number_and_is_announced_first() {
-    let (array, (options, _folder)) = (filled(), options());
+    let array = filled();
+    let (options, _folder) = options();
     array.nexus(7, 0).own(KEY, 5);
     refused(&array, &options, "0x123456780001734d");
     let announced = Arc::new(Mutex::new(String::new()));
@@ -116,7 +117,8 @@ fn the_loss_of_foreign_keys_needs_the_serial_number_and_is_announced_first() {
 
 #[test]
 fn a_reservation_of_a_testing_host_is_put_back() {
-    let (array, (options, _folder)) = (filled(), options());
+    let array = filled();
+    let (options, _folder) = options();
     array.nexus(1, 0).out(6, 0, [0, 1]);
     array.nexus(2, 0).own(KEY, 5);
     fit_and_unchanged(&array, &with_serial("one", &options));
@@ -134,7 +136,8 @@ fn a_lun_under_a_reservation_of_spc_2_is_in_use() {
 
 #[test]
 fn keys_of_a_released_program_are_removed_but_do_not_hide_data() {
-    let (array, (options, _folder)) = (Array::new("one"), options());
+    let array = Array::new("one");
+    let (options, _folder) = options();
     for (verdict, magic) in [
         (Fitness::Fit, &[0; 8]),
         (Fitness::Undetermined, b"unknown."),
@@ -151,7 +154,8 @@ fn keys_of_a_released_program_are_removed_but_do_not_hide_data() {
 
 #[test]
 fn a_key_that_appears_during_the_run_is_left_alone() {
-    let (array, (options, _folder)) = (Array::new("one"), options());
+    let array = Array::new("one");
+    let (options, _folder) = options();
     let newcomer = array.nexus(7, 0);
     let writes = Arc::new(AtomicUsize::new(0));
     let hosts = watched(&array, move |cdb| {
@@ -167,7 +171,8 @@ fn a_key_that_appears_during_the_run_is_left_alone() {
 #[test]
 fn a_lun_whose_keys_cannot_be_read_in_the_end_is_not_reported_as_restored() {
     let run = |failing: usize| {
-        let (array, (options, _folder)) = (Array::new("one"), options());
+        let array = Array::new("one");
+        let (options, _folder) = options();
         let reads = Arc::new(AtomicUsize::new(0));
         let hosts = array.hosts(2).into_iter().map(|host| {
             let reads = Arc::clone(&reads);
@@ -189,7 +194,8 @@ fn a_lun_whose_keys_cannot_be_read_in_the_end_is_not_reported_as_restored() {
 
 /// Calls `act` before the command with this number, not counting the reads of the sample.
 fn at_command(array: &Array, number: usize, act: impl Fn() + Send + Sync + 'static) -> Subject {
-    let (count, act) = (Arc::new(AtomicUsize::new(0)), Arc::new(act));
+    let count = Arc::new(AtomicUsize::new(0));
+    let act = Arc::new(act);
     subject(watched(array, move |cdb| {
         let is_sample = cdb[0] == 0x28 && cdb[8] > 1;
         if !is_sample && count.fetch_add(1, SeqCst) == number {
@@ -202,9 +208,11 @@ fn at_command(array: &Array, number: usize, act: impl Fn() + Send + Sync + 'stat
 fn an_interrupt_at_any_command_leaves_the_lun_as_it_was() {
     // Every command up to the first tests, then a sample.
     for number in (0..70).chain((70..300).step_by(7)) {
-        let (array, (options, folder)) = (filled(), options());
+        let array = filled();
+        let (options, folder) = options();
         array.nexus(2, 0).own(KEY, 5);
-        let (before, interrupt) = (array.state(), Arc::clone(&options.interrupt));
+        let before = array.state();
+        let interrupt = Arc::clone(&options.interrupt);
         let hosts = at_command(&array, number, move || interrupt.store(true, SeqCst));
         let report = array_suite::validate(hosts, &with_serial("one", &options), &|_| {}).unwrap();
         assert_eq!(report.verdict, Fitness::Undetermined, "{number}: {report}");
@@ -217,13 +225,17 @@ fn an_interrupt_at_any_command_leaves_the_lun_as_it_was() {
 #[test]
 fn the_next_run_restores_what_a_killed_run_left() {
     for (original, has_copy) in [([0; 512], false), ([7; 512], true)] {
-        let (array, killed) = (Array::new("one"), Array::new("one"));
-        let ((first, _first), (second, _second)) = (options(), options());
+        let array = Array::new("one");
+        let killed = Array::new("one");
+        let (first, _first) = options();
+        let (second, _second) = options();
         array.put(SCRATCH, &original);
         let before = array.state();
         // What `kill -9` leaves is the LUN and the folder as they are in the middle of a run.
-        let (from, to) = (first.folder.clone(), second.folder.clone());
-        let (live, frozen) = (array.clone(), killed.clone());
+        let from = first.folder.clone();
+        let to = second.folder.clone();
+        let live = array.clone();
+        let frozen = killed.clone();
         let hosts = at_command(&array, 100, move || {
             frozen.put(0, &live.state().0);
             for file in from.read_dir().unwrap().flatten() {
@@ -243,8 +255,10 @@ fn the_next_run_restores_what_a_killed_run_left() {
 
 #[test]
 fn a_second_run_on_the_same_lun_is_refused() {
-    let (array, (options, _folder)) = (Array::new("one"), options());
-    let (same, again) = (array.clone(), options.clone());
+    let array = Array::new("one");
+    let (options, _folder) = options();
+    let same = array.clone();
+    let again = options.clone();
     let hosts = at_command(&array, 100, move || refused(&same, &again, "another run"));
     let report = array_suite::validate(hosts, &options, &|_| {}).unwrap();
     assert_eq!(report.verdict, Fitness::Fit, "{report}");

@@ -251,10 +251,8 @@ fn refuses(it: &mut Monitor<'_>, object: u32, operation: u32) -> Result<Vec<Prop
     // An empty list shows whether the DLL supports the code.
     send(it, object | operation, &[0; 8])?;
     let names = it.call(control(object | ENUM, &[], DATA_MAX))?.output;
-    let (names, known) = (
-        output::texts(&names).unwrap_or_default(),
-        known(it, object)?,
-    );
+    let names = output::texts(&names).unwrap_or_default();
+    let known = known(it, object)?;
     let mut properties = current(it, object)?;
     properties.retain(|it| known.contains(it) || names.contains(&it.name));
     applies(!properties.is_empty(), "the DLL lists no properties")?;

@@ -132,10 +132,8 @@ fn is_alive_after_crash(it: &mut Monitor<'_>) -> Outcome {
         "Online has started no process that stays",
     )?;
     it.started.iter().for_each(Started::kill);
-    let (start, limit) = (
-        Instant::now(),
-        it.database.own.pending_timeout.min(NOTICING_MAX),
-    );
+    let start = Instant::now();
+    let limit = it.database.own.pending_timeout.min(NOTICING_MAX);
     let mut is_noticed = false;
     while start.elapsed() < limit {
         it.listen(POLL)?;

@@ -198,7 +198,8 @@ fn terminate_during_online(it: &mut Monitor<'_>) -> Outcome {
     it.open()?;
     let start = Instant::now();
     applies(it.switch(Call::Online)?, "Online was not pending")?;
-    let (usual, is_alive) = (start.elapsed(), it.is_alive()?);
+    let usual = start.elapsed();
+    let is_alive = it.is_alive()?;
     it.needs(is_alive)?;
     it.switch(Call::Offline)?;
     let error = it.call(Call::Online)?.error;

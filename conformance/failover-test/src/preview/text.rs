@@ -18,11 +18,9 @@ impl fmt::Display for Preview {
             if self.roles.is_empty() { ": none" } else { "" }
         )?;
         for (role, times) in &self.roles {
-            let (count, sum, longest) = (
-                times.len(),
-                times.iter().sum::<f64>(),
-                times.iter().copied().fold(0.0, f64::max),
-            );
+            let count = times.len();
+            let sum = times.iter().sum::<f64>();
+            let longest = times.iter().copied().fold(0.0, f64::max);
             let steps = match self.counts.as_ref().map(|it| it.get(role)) {
                 Some(Some(count)) => format!("{count} ×, as crm_simulate says below"),
                 Some(None) => "possibly".to_owned(),

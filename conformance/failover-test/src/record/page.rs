@@ -84,12 +84,11 @@ impl Record {
 }
 
 fn step(it: &RecordedStep) -> String {
-    let (step, lines) = (
-        &it.step,
-        it.lines()
-            .into_iter()
-            .map(|it| format!("<dd>{}", Text(&it))),
-    );
+    let step = &it.step;
+    let lines = it
+        .lines()
+        .into_iter()
+        .map(|it| format!("<dd>{}", Text(&it)));
     format!(
         "<dt><span class={}>{}</span> {} <small>{}, {}</small>{}",
         tone(step.verdict),

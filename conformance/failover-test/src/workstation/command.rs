@@ -10,7 +10,9 @@ use lab_backend::shell::{Command, End, Finished, MESSAGE_BYTES};
 /// Runs a command until it ends, its timeout has passed, or `stops` is true.
 pub(super) fn run(command: &Command, stops: &dyn Fn() -> bool) -> io::Result<Finished> {
     // Unlike pipes, files neither fill up nor stay open with a background process.
-    let (output, errors, began) = (tempfile::tempfile()?, tempfile::tempfile()?, Instant::now());
+    let output = tempfile::tempfile()?;
+    let errors = tempfile::tempfile()?;
+    let began = Instant::now();
     let mut shell = platform::shell(&command.line);
     shell
         .stdin(Stdio::null())
@@ -39,10 +41,8 @@ pub(super) fn run(command: &Command, stops: &dyn Fn() -> bool) -> io::Result<Fin
 
 /// Returns the last bytes of a file, and whether it has more.
 fn tail(mut file: File, most: usize) -> io::Result<(String, bool)> {
-    let (start, mut bytes) = (
-        file.metadata()?.len().saturating_sub(most as u64),
-        Vec::new(),
-    );
+    let start = file.metadata()?.len().saturating_sub(most as u64);
+    let mut bytes = Vec::new();
     file.seek(SeekFrom::Start(start))?;
     file.take(most as u64).read_to_end(&mut bytes)?;
     Ok((String::from_utf8_lossy(&bytes).into_owned(), start > 0))

@@ -29,7 +29,8 @@ impl Server {
 
     /// Connects at this interval from a thread, until the result is dropped.
     pub(super) fn probe(self, every: Duration, zero: Instant) -> Receiver<Look> {
-        let ((sender, receiver), mut last) = (sync_channel(QUEUED_MAX), None);
+        let (sender, receiver) = sync_channel(QUEUED_MAX);
+        let mut last = None;
         std::thread::spawn(move || {
             let mut was_served = false;
             loop {

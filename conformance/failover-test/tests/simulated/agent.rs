@@ -159,10 +159,8 @@ impl Firewalls {
     fn cut(&mut self, session: &mut Session, node: &Member, from: &[String]) {
         let machines = session.world().plan.members.iter().map(|it| &it.machine);
         let others = machines.filter(|it| from.contains(&it.adapters[0].1.to_string()));
-        let (own, others) = (
-            &node.name,
-            Vec::from_iter(others.map(|it| it.name.as_str())).join(", "),
-        );
+        let own = &node.name;
+        let others = Vec::from_iter(others.map(|it| it.name.as_str())).join(", ");
         inject(
             session,
             &format!("{{ partition: {{ between: [[{own}], [{others}]] }} }}"),
@@ -205,10 +203,8 @@ fn switch(resource: String, on: bool) -> Operation {
 }
 
 fn moving(session: &Session, id: GroupId, role: &Role, to: Option<&Member>) -> Operation {
-    let (group, to) = (
-        session.world().plan.names.of_group(id),
-        to.map(|it| it.name.clone()),
-    );
+    let group = session.world().plan.names.of_group(id);
+    let to = to.map(|it| it.name.clone());
     match role.kind {
         RoleKind::Guest if session.observer().group(id).state == Some(GroupState::Online) => {
             Operation::MigrateVirtualMachine {
@@ -261,7 +257,8 @@ fn of_role(session: &Session, role: &Role, command: &RoleCommand) -> Vec<Part> {
 
 /// Acts on a node's machine, or returns the operation for the cluster.
 fn of_node(session: &mut Session, member: &Member, turn: NodeAction) -> Option<Operation> {
-    let (id, node) = (id(session, member), member.name.clone());
+    let id = id(session, member);
+    let node = member.name.clone();
     let resume = |node, failback| Operation::ResumeNode {
         node,
         failback,

@@ -141,7 +141,8 @@ impl State {
     }
 
     fn release(&mut self) {
-        let (count, now) = (self.truth.commands.len(), self.now());
+        let count = self.truth.commands.len();
+        let now = self.now();
         let rolls_back = self.truth.first_rollback_command().is_some();
         let is_due = |it: &mut Scheduled| it.after_commands.map_or(rolls_back, |it| it <= count);
         let released = self.scheduled.extract_if(.., is_due);
@@ -270,7 +271,8 @@ impl State {
     }
 
     fn answer(&mut self, task: &mut Task) -> Option<Answer> {
-        let (name, now) = (&task.key.0, self.now());
+        let name = &task.key.0;
+        let now = self.now();
         let node = self.world().plan.names.node(name);
         let result = match &mut task.work {
             Work::Setup => Ok(setup(self.world(), self.locks.holder(name, now)).to_string()),
@@ -349,7 +351,8 @@ impl Environment for Simulated {
 
     fn send(&self, node: &str, channel: Channel, request: Request<'_>) -> Result<(), String> {
         let state = &mut *self.0.lock();
-        let (key, now) = ((node.to_owned(), channel), state.now());
+        let key = (node.to_owned(), channel);
+        let now = state.now();
         let work = match request {
             Request::Setup => Work::Setup,
             Request::Status(after) => Work::Status(after, false),
@@ -380,7 +383,8 @@ impl Environment for Simulated {
             .or(refused)
             .or((lost == Some(Surprise::LostRequest)).then_some(now + LATENCY));
         state.requests += 1;
-        let (id, arrives_at) = (state.requests, now + state.latency());
+        let id = state.requests;
+        let arrives_at = now + state.latency();
         state.links.insert(
             key.clone(),
             Link {
@@ -406,7 +410,8 @@ impl Environment for Simulated {
         channel: Channel,
         until: Timestamp,
     ) -> Result<Option<Answer>, String> {
-        let (mut state, key) = (self.0.lock(), (node.to_owned(), channel));
+        let mut state = self.0.lock();
+        let key = (node.to_owned(), channel);
         state.links.get(&key).ok_or("it was not asked")?;
         state.run(until, |state| state.has_news(&state.links[&key]));
         if !state.has_news(&state.links[&key]) {
@@ -433,7 +438,8 @@ impl Environment for Simulated {
     }
 
     fn close(&self, node: &str, channel: Channel, if_silent_for: Option<Duration>) {
-        let (mut state, key) = (self.0.lock(), (node.to_owned(), channel));
+        let mut state = self.0.lock();
+        let key = (node.to_owned(), channel);
         let is_silent = |time| {
             let link = state.links.get(&key);
             link.is_some_and(|it| !it.asked.1.is_empty() && state.now() > it.asked.2 + time)

@@ -48,7 +48,8 @@ pub(crate) fn hosts(guests: u64) -> String {
         )
     });
     let guests = (0..guests * 4).map(|it| {
-        let (host, volume) = (it % 4 + 1, if it % 3 == 0 { "data" } else { "shared" });
+        let host = it % 4 + 1;
+        let volume = if it % 3 == 0 { "data" } else { "shared" };
         format!(
             "guest{it}: {{ owners: {{ last: n{host} }}, resources: {{ vm{it}: {{
                 type: virtual-machine, memory: 256MiB, migration-time: 8s,

@@ -27,7 +27,8 @@ struct Killed {
 impl Killed {
     fn new() -> Self {
         let kill = Surprise::Kill(seconds(0)).after(1, 20);
-        let (trial, root) = (trial(&[DB], &[MOVE_DB], &[kill]), tempdir().unwrap());
+        let trial = trial(&[DB], &[MOVE_DB], &[kill]);
+        let root = tempdir().unwrap();
         assert!(trial.play(trial.prepare(root.path()).unwrap()).is_none());
         trial.cluster.0.lock().idle(seconds(5));
         let ledger = ledgers(root.path()).remove(0);
@@ -78,7 +79,8 @@ fn a_ledger_is_found_however_the_nodes_are_reached() {
 #[test]
 fn the_ledger_of_a_namesake_is_neither_rolled_back_nor_continued() {
     let killed = Killed::new();
-    let (trial, root) = (&killed.trial, killed.root.path());
+    let trial = &killed.trial;
+    let root = killed.root.path();
     let identity = killed.ledger.with_file_name("cluster.json");
     let text = fs::read_to_string(&identity).unwrap();
     fs::write(identity, text.replace(CLUSTER_ID, "another")).unwrap();
@@ -109,7 +111,8 @@ fn without_contact_a_ledger_under_another_name_is_reported() {
 #[test]
 fn a_ledger_that_is_cut_anywhere_stays_in_doubt_until_it_is_deleted() {
     let killed = Killed::new();
-    let (trial, root) = (&killed.trial, killed.root.path());
+    let trial = &killed.trial;
+    let root = killed.root.path();
     assert!(open(trial, "{}", root).doubts().is_empty());
     let text = fs::read_to_string(&killed.ledger).unwrap();
     for end in [0, text.find('\n').unwrap() + 1, text.len() - 5] {
@@ -166,7 +169,8 @@ fn one_gc_rolls_back_all_ledgers_of_a_cluster_whatever_they_call_its_nodes() {
 
 #[test]
 fn two_runs_of_one_account_exclude_each_other_under_any_log_on() {
-    let (trial, root) = (trial(&[DB], &[MOVE_DB], &[]), tempdir().unwrap());
+    let trial = trial(&[DB], &[MOVE_DB], &[]);
+    let root = tempdir().unwrap();
     let _first = trial.prepare(root.path()).unwrap();
     let file = spelled(&trial, "admin@{}");
     let refusal = Connection::within(&file, trial.cluster.clone(), root.path()).unwrap_err();

@@ -17,7 +17,8 @@ fn a_second_operator_is_refused_until_the_lock_of_a_killed_test_expires() {
     // The test outlasts the time of a lock, so polls have renewed that.
     let kill = Surprise::Kill(seconds(0)).after(1, 400);
     let trial = trial(&[DB], &[MOVE_DB, "run: 10m"], &[kill]);
-    let (first, second) = (tempdir().unwrap(), tempdir().unwrap());
+    let first = tempdir().unwrap();
+    let second = tempdir().unwrap();
     assert!(trial.play(trial.prepare(first.path()).unwrap()).is_none());
     trial.cluster.0.lock().idle(seconds(280));
     assert!(trial.prepare(second.path()).unwrap_err().contains(REFUSAL));
@@ -27,7 +28,8 @@ fn a_second_operator_is_refused_until_the_lock_of_a_killed_test_expires() {
 
 #[test]
 fn a_test_and_gc_unlock_the_cluster_at_their_end() {
-    let (first, second) = (tempdir().unwrap(), tempdir().unwrap());
+    let first = tempdir().unwrap();
+    let second = tempdir().unwrap();
     let mut trial = trial(&[DB], &[MOVE_DB], &[]);
     let record = trial.play(trial.prepare(first.path()).unwrap());
     assert_eq!(record.unwrap().unwrap().verdict, Passed);
@@ -40,7 +42,8 @@ fn a_test_and_gc_unlock_the_cluster_at_their_end() {
 #[test]
 fn a_test_and_gc_are_refused_if_another_operator_has_begun_meanwhile() {
     let kill = Surprise::Kill(seconds(0)).after(1, 20);
-    let (trial, folder) = (trial(&[DB], &[MOVE_DB], &[kill]), tempdir().unwrap());
+    let trial = trial(&[DB], &[MOVE_DB], &[kill]);
+    let folder = tempdir().unwrap();
     let lock_n2 = |time| {
         let mut state = trial.cluster.0.lock();
         state.idle(time);

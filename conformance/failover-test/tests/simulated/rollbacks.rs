@@ -19,7 +19,8 @@ fn web(steps: &[&'static str], surprises: &[Scheduled]) -> Trial {
 #[track_caller]
 fn assert_last_line(outcome: &Outcome, start: &str) {
     let text = outcome.text();
-    let (first, last) = (text.lines().next().unwrap(), text.lines().last().unwrap());
+    let first = text.lines().next().unwrap();
+    let last = text.lines().last().unwrap();
     assert!(
         first == last && last.starts_with(start),
         "{}",
@@ -133,7 +134,8 @@ fn gc_ends_with_the_state_of_the_services() {
 #[test]
 fn gc_asks_about_all_roles_if_its_ledger_does_not_list_them() {
     let last_line = |surprises: &[Scheduled]| {
-        let (trial, folder) = (web(&[], &[]), tempfile::tempdir().unwrap());
+        let trial = web(&[], &[]);
+        let folder = tempfile::tempdir().unwrap();
         let ledger = r#"[{"failed":{"role":"web","node":"n2"}}]"#;
         std::fs::create_dir(folder.path().join("clu1-n1")).unwrap();
         std::fs::write(folder.path().join("clu1-n1/ledger.ndjson"), ledger).unwrap();

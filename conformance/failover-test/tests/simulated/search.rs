@@ -31,7 +31,9 @@ const KNOWN: &[u64] = &[107, 330, 819, 4322, 4433, 5829, 7604, 10601];
 fn draw(seed: u64) -> Trial {
     let mut rng = Rng::new(seed, 0);
     let mut trial = Trial::on(&designs::draw(&mut rng), seed);
-    let (nodes, roles, plan) = (trial.nodes(), trial.roles(), &mut trial.plan);
+    let nodes = trial.nodes();
+    let roles = trial.roles();
+    let plan = &mut trial.plan;
     match rng.below(10) {
         8 | 9 => {
             let role = rng.pick(&roles).unwrap();
@@ -105,7 +107,8 @@ impl Outcome {
             .any(|it| matches!(it, Surprise::LostContact { .. } | Surprise::SlowContact(_)));
         let (before, after) = if is_slow { (STEP, FAULT) } else { (POLL, STEP) };
         // A step that was cut short stays open in the ledger.
-        let (end, seen_at) = (self.plan_ended_at, at.min(self.plan_ended_at));
+        let end = self.plan_ended_at;
+        let seen_at = at.min(self.plan_ended_at);
         self.is_near_fault(seen_at)
             || self.truth.commands.iter().any(|(sent, _)| {
                 *sent < at + before && (*sent > end + POLL || seen_at < *sent + after)
@@ -292,7 +295,9 @@ impl Outcome {
 
 #[test]
 fn surprises_cause_no_false_verdict_and_no_harm() {
-    let (mut failures, mut short_losses, mut passes) = (Vec::new(), 0, 0);
+    let mut failures = Vec::new();
+    let mut short_losses = 0;
+    let mut passes = 0;
     let seeds = test_depth::seeds("FAILOVER_SEEDS", 1..=test_depth::choose(5, 100));
     let known = KNOWN.iter().filter(|_| *seeds.start() == 1).copied();
     for seed in seeds.clone().chain(known) {

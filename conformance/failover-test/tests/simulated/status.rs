@@ -48,7 +48,8 @@ pub(crate) fn status(
     after: Option<Records>,
     with_storage: bool,
 ) -> Value {
-    let (observer, names) = (Observer::of(world), &world.plan.names);
+    let observer = Observer::of(world);
+    let names = &world.plan.names;
     let own = observer.node(node);
     let mut status = match own.quorate {
         true => objects(world, &observer, node),
@@ -59,7 +60,8 @@ pub(crate) fn status(
     status["events"] = after
         .map_or(Vec::new(), |[after, _]| events(world, node, after))
         .into();
-    let (planned, products) = (&world.plan.products, world.outside.products());
+    let planned = &world.plan.products;
+    let products = world.outside.products();
     if with_storage && !(planned.pools.is_empty() && planned.replicated.is_empty()) {
         let disks = planned.pools.iter().flat_map(|it| it.disks.keys());
         let spaces = products.spaces();
@@ -96,7 +98,9 @@ fn held(name: String, by: String, state: impl ToString) -> Value {
 }
 
 fn objects(world: &dyn Backend, observer: &Observer<'_>, node: NodeId) -> Value {
-    let (plan, names, own) = (&world.plan, &world.plan.names, observer.node(node));
+    let plan = &world.plan;
+    let names = &world.plan.names;
+    let own = observer.node(node);
     let of_node = |id: NodeId| {
         let seen = observer.node(id);
         let state = match seen.state {
@@ -110,7 +114,9 @@ fn objects(world: &dyn Backend, observer: &Observer<'_>, node: NodeId) -> Value 
         };
         json!({ "name": names.of_node(id), "id": id.index() + 1, "state": state })
     };
-    let (mut groups, mut resources, mut witness) = (Vec::new(), Vec::new(), Value::Null);
+    let mut groups = Vec::new();
+    let mut resources = Vec::new();
+    let mut witness = Value::Null;
     for id in plan.model.groups.keys().copied() {
         let seen = observer.group(id);
         let owner = seen.owner().map(|it| names.of_node(it)).unwrap_or_default();

@@ -101,10 +101,8 @@ impl Surprise {
 
 /// Draws a surprise for a plan of about so many commands.
 pub(crate) fn draw(rng: &mut Rng, nodes: &[String], roles: &[String], commands: u64) -> Scheduled {
-    let (node, role) = (
-        rng.pick(nodes).unwrap().clone(),
-        rng.pick(roles).unwrap().clone(),
-    );
+    let node = rng.pick(nodes).unwrap().clone();
+    let role = rng.pick(roles).unwrap().clone();
     let surprise = match rng.below(22) {
         kind @ 0..=3 => Surprise::LostContact {
             time: seconds(if kind == 0 {

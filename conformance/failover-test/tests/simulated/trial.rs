@@ -176,7 +176,8 @@ impl Trial {
 
     /// Runs the test, and `gc` if that is killed.
     pub(crate) fn run(self) -> Outcome {
-        let (folder, cluster) = (tempfile::tempdir().unwrap(), &self.cluster);
+        let folder = tempfile::tempdir().unwrap();
+        let cluster = &self.cluster;
         let mut test = self.prepare(folder.path()).unwrap();
         assert!(
             !test.preview.has_failing_action,
@@ -186,10 +187,8 @@ impl Trial {
         self.max_outage
             .iter()
             .for_each(|it| test.preview.limit_outages(*it).unwrap());
-        let (announced, max_outage) = (
-            test.preview.roles.clone(),
-            Duration::from_secs_f64(test.preview.max_outage_s),
-        );
+        let announced = test.preview.roles.clone();
+        let max_outage = Duration::from_secs_f64(test.preview.max_outage_s);
         let before = states(cluster.0.lock().world());
         let began_at = cluster.0.lock().now();
         let record = self.play(test);

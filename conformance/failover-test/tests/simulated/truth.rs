@@ -40,7 +40,8 @@ pub(crate) fn services(world: &dyn Backend) -> BTreeMap<String, GroupId> {
 
 /// Returns the state of each node and service, by its name.
 pub(crate) fn states(world: &dyn Backend) -> BTreeMap<String, String> {
-    let (observer, names) = (Observer::of(world), &world.plan.names);
+    let observer = Observer::of(world);
+    let names = &world.plan.names;
     let nodes = world.plan.all().iter().map(|it| {
         (
             names.of_node(it),

@@ -71,7 +71,8 @@ pub(crate) fn find(root: &Path, cluster: &mut Cluster) -> Result<Ledgers, String
         true => Sighting::default(),
         false => Sighting::of(cluster),
     };
-    let (mut own, mut doubts) = (Vec::new(), Vec::new());
+    let mut own = Vec::new();
+    let mut doubts = Vec::new();
     for it in stored {
         match it.owner(&cluster.file, &seen) {
             Owner::Other => {}

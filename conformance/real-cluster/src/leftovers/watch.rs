@@ -27,7 +27,8 @@ pub(super) struct Watch<'a> {
 
 impl<'a> Watch<'a> {
     pub(super) fn new(guarded: &'a mut Guarded) -> Result<Self, Error> {
-        let (mut services, mut knows_all) = (BTreeMap::new(), false);
+        let mut services = BTreeMap::new();
+        let mut knows_all = false;
         for entry in guarded.owed()? {
             match entry {
                 RemoteOperation::Found(all) => {
@@ -55,7 +56,8 @@ impl<'a> Watch<'a> {
         let end = self.guarded.cluster.clock.now() + timeout;
         loop {
             let look = <dyn Supervisor>::look_at_cluster(self);
-            let (look, cluster) = (look.as_ref().map(Option::as_ref), &self.guarded.cluster);
+            let look = look.as_ref().map(Option::as_ref);
+            let cluster = &self.guarded.cluster;
             if let (Ok(Some(look)), false) = (look, self.knows_all) {
                 let roles = look.groups.iter().filter(|it| it.name != look.core);
                 for role in roles.filter(|it| it.state != State::Offline) {

@@ -17,15 +17,16 @@ const STATES: [State; 4] = [
 
 /// Adds a clone or bundle to a report; `inner` has the elements inside it.
 pub(super) fn take(look: &mut Look, clone: &Element, inner: &[Element]) {
-    let (name, is_promotable) = (clone.text("id"), clone.is("multi_state"));
-    let (mut resources, mut owners, mut instance) = (Vec::<Held>::new(), Vec::new(), None);
+    let name = clone.text("id");
+    let is_promotable = clone.is("multi_state");
+    let mut resources = Vec::<Held>::new();
+    let mut owners = Vec::new();
+    let mut instance = None;
     for it in inner {
         if it.path.ends_with("/resource") {
             instance = Some(it);
-            let (id, state) = (
-                primitive(&it.text("id")).to_owned(),
-                state(it, is_promotable),
-            );
+            let id = primitive(&it.text("id")).to_owned();
+            let state = state(it, is_promotable);
             let rank = |state: &State| STATES.iter().position(|it| it == state);
             match resources.iter_mut().find(|it| it.name == id) {
                 Some(known) if rank(&known.state) >= rank(&state) => {}

@@ -8,7 +8,8 @@ use crate::look::Hindrance;
 const INFINITY: u32 = 1_000_000;
 
 pub(super) fn all(elements: &[Element]) -> Vec<Hindrance> {
-    let (mut all, mut node) = (Vec::new(), String::new());
+    let mut all = Vec::new();
+    let mut node = String::new();
     let is_halted = |it: &Element| it.is("maintenance-mode");
     let is_halted = elements.iter().any(is_halted);
     let mut add = |resource: &str, node: &str, is_defect, text| {
@@ -24,7 +25,8 @@ pub(super) fn all(elements: &[Element]) -> Vec<Hindrance> {
         }
     };
     for it in elements {
-        let (id, name) = (it.text("id"), it.text("name"));
+        let id = it.text("id");
+        let name = it.text("name");
         let id = primitive(&id);
         match it.path.trim_start_matches("pacemaker-result/") {
             "summary/cluster_options" if is_halted => {
@@ -39,14 +41,16 @@ pub(super) fn all(elements: &[Element]) -> Vec<Hindrance> {
                 add("", &name, true, format!("{name} is in maintenance mode"));
             }
             "bans/ban" => {
-                let (resource, node) = (it.text("resource"), it.text("node"));
+                let resource = it.text("resource");
+                let node = it.text("node");
                 let text = format!("the constraint {id} bans {resource} from {node}");
                 // A rollback leaves its ban where a resource would fail again.
                 add(&resource, &node, id.starts_with("la-ban-"), text);
             }
             "node_history/node" => node = name,
             "node_history/node/resource_history" => {
-                let (count, limit) = (score(it, "fail-count"), score(it, "migration-threshold"));
+                let count = score(it, "fail-count");
+                let limit = score(it, "migration-threshold");
                 if limit > 0 && count >= limit {
                     let count = if count < INFINITY {
                         count.to_string()
@@ -72,7 +76,9 @@ pub(super) fn all(elements: &[Element]) -> Vec<Hindrance> {
 
 /// Reads a location constraint with an infinite score, as `crm_resource --move` leaves it behind.
 pub(super) fn tie(it: &Element) -> Option<Hindrance> {
-    let (id, resource, node) = (it.text("id"), it.text("rsc"), it.text("node"));
+    let id = it.text("id");
+    let resource = it.text("rsc");
+    let node = it.text("node");
     (it.path == "constraints/rsc_location" && score(it, "score") >= INFINITY).then(|| Hindrance {
         text: format!("the constraint {id} holds {resource} on {node}"),
         resource,

@@ -143,8 +143,11 @@ impl Dialect for Pacemaker {
 /// Pacemaker has no default intervals per resource type, and identifies monitors by their
 /// intervals.
 fn recorder(group: &Own, resource: &Own, policy: &[(String, String)]) -> Option<String> {
-    let (mut quick, mut thorough, mut timeout) = (None, None, 180_000);
-    let (mut on_fail, mut threshold) = ("restart", 2);
+    let mut quick = None;
+    let mut thorough = None;
+    let mut timeout = 180_000;
+    let mut on_fail = "restart";
+    let mut threshold = 2;
     for (name, value) in policy {
         match (name.as_str(), u64::from(value.parse::<u32>().ok()?)) {
             ("LooksAlivePollInterval", millis) => quick = Some(millis),
@@ -156,7 +159,8 @@ fn recorder(group: &Own, resource: &Own, policy: &[(String, String)]) -> Option<
         }
     }
     let (quick, thorough) = quick.zip(thorough).filter(|(one, other)| one != other)?;
-    let (group, resource) = (word(group), word(resource));
+    let group = word(group);
+    let resource = word(resource);
     Some(format!(
         "add_recorder {group} {resource} {quick} {thorough} {timeout} {on_fail} {threshold}"
     ))

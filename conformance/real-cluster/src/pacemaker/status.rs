@@ -17,7 +17,8 @@ pub(super) fn setup(text: &str) -> Result<Setup, String> {
     let has = |path| elements.iter().any(|it| it.path == path);
     let mut rings: BTreeMap<String, Vec<Adapter>> = BTreeMap::new();
     for it in elements.iter().filter(|it| it.path == "adapter") {
-        let (node, address) = (it.text("node"), it.text("address"));
+        let node = it.text("node");
+        let address = it.text("address");
         rings
             .entry(it.text("ring"))
             .or_default()
@@ -109,7 +110,8 @@ fn has_failed(elements: &[Element], failures: &[Failure], resource: &str) -> boo
 
 /// Reads the promotion scores, which are attributes of nodes.
 fn scores(elements: &[Element]) -> BTreeMap<(String, String), i32> {
-    let (mut all, mut node) = (BTreeMap::new(), String::new());
+    let mut all = BTreeMap::new();
+    let mut node = String::new();
     for it in elements {
         let name = it.text("name");
         if it.path.ends_with("node_attributes/node") {
@@ -141,7 +143,8 @@ fn take(look: &mut Look, it: &Element) {
         }),
         "failures/failure" => look.failures.extend(failure(it)),
         "fence_history/fence_event" => {
-            let (action, target) = (it.text("action"), it.text("target"));
+            let action = it.text("action");
+            let target = it.text("target");
             let end = format!("{} {}", it.text("status"), it.text("completed"));
             let text = format!("fencing of {target} ({action}): {}", end.trim());
             look.fencings.push(text);
@@ -177,7 +180,9 @@ fn take(look: &mut Look, it: &Element) {
 /// Reads a failed operation. A probe fails wherever a resource is not installed or configured,
 /// which harms no role.
 fn failure(it: &Element) -> Option<Failure> {
-    let (key, task, node) = (it.text("op_key"), it.text("task"), it.text("node"));
+    let key = it.text("op_key");
+    let task = it.text("task");
+    let node = it.text("node");
     let (resource, interval) = key.rsplit_once(&format!("_{task}_"))?;
     // Pacemaker 2.1 escapes a reason twice.
     let reason = format!(
@@ -241,7 +246,8 @@ pub(super) struct Element {
 impl Element {
     fn new(parent: Option<&String>, tag: &BytesStart<'_>) -> Self {
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
-        let (name, attributes) = (text(tag.name().0), tag.attributes().flatten());
+        let name = text(tag.name().0);
+        let attributes = tag.attributes().flatten();
         Self {
             path: parent.map_or(name.clone(), |it| format!("{it}/{name}")),
             attributes: attributes
@@ -275,7 +281,8 @@ const DEPTH_MAX: usize = 32;
 fn elements(text: &str) -> Result<Vec<Element>, String> {
     let mut reader = Reader::from_str(text);
     reader.config_mut().expand_empty_elements = true;
-    let (mut open, mut elements) = (Vec::new(), Vec::new());
+    let mut open = Vec::new();
+    let mut elements = Vec::new();
     while open.len() < DEPTH_MAX {
         match reader
             .read_event()

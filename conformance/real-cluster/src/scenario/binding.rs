@@ -42,10 +42,8 @@ impl Binding {
         cluster: &Connection,
         real: &dyn Fn(&str) -> String,
     ) -> Result<Self, String> {
-        let (plan, found) = (
-            Plan::new(&lab).map_err(|why| why.to_string())?,
-            cluster.found.clone(),
-        );
+        let plan = Plan::new(&lab).map_err(|why| why.to_string())?;
+        let found = cluster.found.clone();
         let member = |id| {
             let name = real(&plan.names.of_node(id));
             let is_it = |it: &&Member| {
@@ -111,7 +109,8 @@ impl Binding {
     /// # Errors
     /// The first difference.
     pub fn check(&self, lab: &Lab) -> Result<(), String> {
-        let (names, name) = (&self.plan.names, &self.found.cluster);
+        let names = &self.plan.names;
+        let name = &self.found.cluster;
         let is_member = |it: &String| {
             names
                 .node(it)
@@ -368,7 +367,8 @@ impl Binding {
         started: &BTreeSet<GroupId>,
     ) -> Vec<RemoteOperation> {
         let restore = |id: &GroupId| {
-            let (role, found) = (self.roles.get(id)?, self.group(&self.found, *id)?);
+            let role = self.roles.get(id)?;
+            let found = self.group(&self.found, *id)?;
             let owner = self.members.get(&self.node(&found.by)?)?.clone();
             let own = || {
                 self.found

@@ -136,7 +136,8 @@ impl RealTarget<'_> {
 
     /// Returns the name of a plain role, and of another node on which it has worked in this run.
     fn other_host(&self, id: GroupId) -> Option<(String, String)> {
-        let (binding, owner) = (self.binding, self.seen.roles.get(&id)?.owner);
+        let binding = self.binding;
+        let owner = self.seen.roles.get(&id)?.owner;
         let role = binding.roles.get(&id).filter(|it| {
             it.kind == RoleKind::Plain && !binding.found.promotable.contains(&it.name)
         })?;

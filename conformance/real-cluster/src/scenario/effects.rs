@@ -77,11 +77,10 @@ fn unless(is_wrong: bool, found: impl FnOnce() -> String) -> Truth {
 impl RealTarget<'_> {
     /// Checks an effect of a job that began at `since`.
     pub(super) fn shows(&self, effect: &Effect, since: Timestamp) -> Truth {
-        let (binding, none) = (self.binding, Look::default());
-        let (look, names) = (
-            self.sight_for(effect)?.unwrap_or(&none),
-            &binding.plan.names,
-        );
+        let binding = self.binding;
+        let none = Look::default();
+        let look = self.sight_for(effect)?.unwrap_or(&none);
+        let names = &binding.plan.names;
         let members = binding.view(look);
         let all_but = |wrong: NodeSet, what: &str| {
             unless(!wrong.is_empty(), || {

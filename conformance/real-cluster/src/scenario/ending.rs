@@ -70,7 +70,8 @@ impl RealTarget<'_> {
     /// Enters into the ledger how the steps have left these roles, and cancels the entries of the
     /// nodes that are back. Later changes are then known to be somebody else's.
     pub(super) fn note_calm_in_ledger(&mut self, roles: &BTreeSet<GroupId>) -> Result<(), Error> {
-        let (binding, look) = (self.binding, &self.seen.last);
+        let binding = self.binding;
+        let look = &self.seen.last;
         let mut entries = Vec::new();
         for role in roles.iter().filter(|it| binding.is_service(**it)) {
             let now = binding.group(look, *role);
@@ -97,7 +98,8 @@ impl RealTarget<'_> {
     /// Unlocks the cluster after the rollback, and sums the run up.
     #[must_use]
     pub fn finish(mut self) -> Trace {
-        let (services, binding) = (self.services(), self.binding);
+        let services = self.services();
+        let binding = self.binding;
         let look = self.polls.cluster().filter(|_| self.has_contact());
         let damage = match look {
             Some(look) => self.damage(look).or_else(|| self.unheard_node()),
@@ -118,7 +120,8 @@ impl RealTarget<'_> {
         let new = hindrances.filter(|it| it.is_defect && !binding.found.hindrances.contains(it));
         let defects = Vec::from_iter(new.map(|it| format!("at the end, {}", it.text)));
         self.route_commands();
-        let (errors, has_failed) = (self.errors(), self.has_found_failure());
+        let errors = self.errors();
+        let has_failed = self.has_found_failure();
         let undoing = self.undoing.unwrap_or_default();
         let rollback = undoing.result.unwrap_or_default();
         let cluster = &mut self.guarded.cluster;
@@ -212,7 +215,8 @@ impl RealTarget<'_> {
     /// Returns what keeps Pacemaker from placing the roles of the plan. If a role has not worked on
     /// a node, only what applies to that node counts.
     fn hindrances(&self) -> impl Iterator<Item = &Hindrance> {
-        let (binding, failed_on) = (self.binding, &self.progress.failed_on);
+        let binding = self.binding;
+        let failed_on = &self.progress.failed_on;
         let all = self
             .polls
             .cluster()

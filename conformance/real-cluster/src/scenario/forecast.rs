@@ -61,7 +61,8 @@ impl Connection {
         let answer = answer.and_then(crate::Error::check);
         let answer = answer.map_err(|why| format!("crm_simulate has failed on {node}: {why}"))?;
         let steps = forecast::read(&answer)?;
-        let (mut all, mut before) = (Vec::new(), &binding.found);
+        let mut all = Vec::new();
+        let mut before = &binding.found;
         for (job, (interruptions, after)) in jobs.iter().zip(&steps) {
             // `crm_simulate` stops nothing on a node that it has taken down.
             let lost = before.resources.iter().filter_map(|it| {
@@ -111,7 +112,8 @@ impl RealTarget<'_> {
             return known.clone();
         }
         self.route_commands();
-        let (cluster, steps) = (&mut self.guarded.cluster, [job.simulated()]);
+        let cluster = &mut self.guarded.cluster;
+        let steps = [job.simulated()];
         let answer = cluster.ask(
             &cluster.speaker.clone()?,
             Request::Forecast(&steps),

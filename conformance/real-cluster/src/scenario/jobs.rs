@@ -189,7 +189,8 @@ impl Running {
         let Stage::Awaiting(batch, open) = &mut self.stage else {
             return self.setback.take().map_or(Ok(true), Err);
         };
-        let (now, mut answers) = (guarded.cluster.clock.now(), Vec::new());
+        let now = guarded.cluster.clock.now();
+        let mut answers = Vec::new();
         open.retain(|it| {
             let answer = guarded.cluster.result(it, now, self.limit);
             answer

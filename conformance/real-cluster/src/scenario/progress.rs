@@ -152,7 +152,8 @@ impl RealTarget<'_> {
     }
 
     fn wait_for(&mut self, effect: Option<Effect>, rest: Rest, time: Duration) {
-        let (since, until) = (self.now, self.now + time);
+        let since = self.now;
+        let until = self.now + time;
         self.progress.awaited.push(Awaited {
             effect,
             rest,

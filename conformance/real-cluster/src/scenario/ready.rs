@@ -157,7 +157,8 @@ impl Binding {
     /// Returns how long a role must run to have had its slowest health check.
     #[must_use]
     pub fn stay(&self, role: GroupId) -> Duration {
-        let (model, defaults) = (&self.plan.model, &self.plan.defaults);
+        let model = &self.plan.model;
+        let defaults = &self.plan.defaults;
         let interval = match self.is_windows() {
             true => model
                 .of_group(role)
@@ -310,7 +311,8 @@ impl RealTarget<'_> {
     /// Returns a restarted service that has yet to stay for a health check. Its node's report must
     /// be that new, because only the node's own events show a quick restart.
     fn unchecked_role(&mut self) -> Option<Obstacle> {
-        let (binding, readiness) = (self.binding, &mut self.readiness);
+        let binding = self.binding;
+        let readiness = &mut self.readiness;
         readiness.restarted.retain(|role, it| {
             let stay = self.terms.stay.unwrap_or_else(|| binding.stay(*role));
             let report = it
@@ -357,7 +359,8 @@ impl RealTarget<'_> {
 
     /// Returns a repair of pooled storage. None can end while the test keeps a node out.
     fn repair(&self) -> Option<Obstacle> {
-        let (binding, look) = (self.binding, self.polls.cluster()?);
+        let binding = self.binding;
+        let look = self.polls.cluster()?;
         let known = binding.found.degraded.as_ref()?;
         if look
             .nodes

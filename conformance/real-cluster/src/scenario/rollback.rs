@@ -69,7 +69,8 @@ impl Supervised<'_, '_> {
         let was_stopped = target.has_stopped();
         self.wind_down();
         self.target.begin_rollback(was_stopped);
-        let (result, ended) = (undo::roll_back(&mut self), self.target.now);
+        let result = undo::roll_back(&mut self);
+        let ended = self.target.now;
         if let Some(it) = &mut self.target.undoing {
             (it.result, it.answers_from) = (Some(result), ended);
         }
@@ -143,7 +144,8 @@ impl Supervisor for Supervised<'_, '_> {
 
     fn begin(&mut self, operation: &RemoteOperation) {
         let target = &mut *self.target;
-        let (text, now) = (target.describe_undo(operation), target.now);
+        let text = target.describe_undo(operation);
+        let now = target.now;
         target.plan_for_rollback();
         (target.mark.at, target.seen.changed_at) = (now, now);
         let Some(steps) = target.undoing.as_mut().map(|it| &mut it.steps) else {
@@ -243,7 +245,8 @@ impl RealTarget<'_> {
             Ok(_) => Err(Error::TimedOut("it does not answer".to_owned())),
             Err(why) => Err(Error::LostContact(why.to_string())),
         };
-        let (names, clients) = (binding.services(), self.answers_since(since));
+        let names = binding.services();
+        let clients = self.answers_since(since);
         Services::of(
             &names,
             look.as_ref().copied(),

@@ -57,7 +57,8 @@ impl RealTarget<'_> {
         if at < self.seen.at {
             return;
         }
-        let (none, last) = (Look::default(), &self.seen.last);
+        let none = Look::default();
+        let last = &self.seen.last;
         let look = look.unwrap_or(&none);
         let has_changed = self.seen.roles.is_empty()
             || (&look.nodes, &look.groups, &look.resources, &look.instances)
@@ -130,7 +131,8 @@ impl RealTarget<'_> {
 
     /// Returns how long the cluster may be waiting without a poll showing that.
     fn hidden_wait(&self) -> Duration {
-        let (binding, last) = (self.binding, &self.seen.last);
+        let binding = self.binding;
+        let last = &self.seen.last;
         let is_missing = |id: &GroupId| {
             binding
                 .group(&binding.found, *id)

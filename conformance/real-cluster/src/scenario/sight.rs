@@ -31,7 +31,8 @@ impl RealTarget<'_> {
         let Some(node) = binding.plan.all().difference(gone).iter().find(is_silent) else {
             return Ok(None);
         };
-        let (alias, none) = (binding.alias(node), "it has not answered yet".to_owned());
+        let alias = binding.alias(node);
+        let none = "it has not answered yet".to_owned();
         let why = self
             .polls
             .reports
@@ -73,7 +74,8 @@ impl RealTarget<'_> {
 
     /// Notes each loss of contact with a node that no step has taken away.
     fn follow_contact(&mut self) {
-        let (binding, now) = (self.binding, self.now);
+        let binding = self.binding;
+        let now = self.now;
         for node in binding.plan.all().difference(self.planned.leaving).iter() {
             let alias = binding.alias(node);
             if !self.polls.is_prompt(alias, now) {
@@ -91,7 +93,8 @@ impl RealTarget<'_> {
     /// Ends the silence of a node, if there is one, with a note in the record.
     pub(super) fn note_lost_contact(&mut self, node: NodeId) {
         if let Some(since) = self.seen.silent_since.remove(&node) {
-            let (alias, time) = (self.binding.alias(node), self.now.since(since).as_secs());
+            let alias = self.binding.alias(node);
+            let time = self.now.since(since).as_secs();
             self.note(since, format!("contact with {alias} was lost for {time} s"));
         }
     }

@@ -629,10 +629,8 @@ impl<'b> Translator<'b> {
 
     fn fail(&self, path: &str) -> Result<Job, String> {
         let (id, role, resource) = self.object(path)?;
-        let (resource, nodes) = (
-            resource.unwrap_or_default(),
-            NodeSet::from_iter(self.owners.get(&id).copied()),
-        );
+        let resource = resource.unwrap_or_default();
+        let nodes = NodeSet::from_iter(self.owners.get(&id).copied());
         Ok(Job {
             effects: vec![Effect::Failure(id, resource.clone())],
             operations: vec![RemoteOperation::Role(role, RoleCommand::Fail(resource))],
@@ -644,10 +642,8 @@ impl<'b> Translator<'b> {
 
     /// Finds a role, or a resource given as `role/resource`.
     fn object(&self, path: &str) -> Result<(GroupId, Role, Option<String>), String> {
-        let (names, (group, resource)) = (
-            &self.binding.plan.names,
-            path.split_once('/').unwrap_or((path, "")),
-        );
+        let names = &self.binding.plan.names;
+        let (group, resource) = path.split_once('/').unwrap_or((path, ""));
         let find = || {
             let id = names.group(group)?;
             let resource = match resource {

@@ -220,7 +220,8 @@ impl<'a> RealTarget<'a> {
 
     /// Takes the next report, or waits for it at most to `limit`, and sends what is due.
     pub(super) fn tick(&mut self, limit: Timestamp) {
-        let (cluster, with_storage) = (&self.guarded.cluster, self.readiness.wants_storage);
+        let cluster = &self.guarded.cluster;
+        let with_storage = self.readiness.wants_storage;
         let report = self.polls.advance(cluster, &mut self.records, with_storage);
         if report.is_none() && !self.jobs.is_due() {
             cluster.clock.wait(limit.min(self.now + TICK));

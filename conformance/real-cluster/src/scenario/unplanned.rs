@@ -162,7 +162,8 @@ impl RealTarget<'_> {
         job: &Job,
         predicted: &BTreeSet<GroupId>,
     ) -> Result<(), Error> {
-        let (binding, own) = (self.binding, &job.roles | predicted);
+        let binding = self.binding;
+        let own = &job.roles | predicted;
         // The simulator does not predict Pacemaker, nor exactly which roles return to a node.
         let may_follow = |role: &GroupId| {
             !binding.is_windows()
@@ -205,10 +206,8 @@ impl RealTarget<'_> {
         if let Err(why) = self.owe_restoration(&self.planned.displaced.clone()) {
             self.raise(Mismatch::Unknown(why.into()), true);
         }
-        let (roles, nodes) = (
-            self.binding.roles.keys().copied().collect(),
-            self.binding.plan.all(),
-        );
+        let roles = self.binding.roles.keys().copied().collect();
+        let nodes = self.binding.plan.all();
         let planned = &mut self.planned;
         planned.explain(&roles, &BTreeSet::new());
         planned.open(true);
@@ -272,7 +271,9 @@ impl RealTarget<'_> {
         if !self.planned.is_open() || self.undoing.is_some() || !self.is_calm() {
             return;
         }
-        let (binding, look, planned) = (self.binding, &self.seen.last, &mut self.planned);
+        let binding = self.binding;
+        let look = &self.seen.last;
+        let planned = &mut self.planned;
         let is_paused = |it: &NodeId| {
             binding
                 .members
@@ -311,7 +312,8 @@ impl RealTarget<'_> {
     }
 
     fn is_calm(&self) -> bool {
-        let (progress, planned) = (&self.progress, &self.planned);
+        let progress = &self.progress;
+        let planned = &self.planned;
         let mut awaited = progress.awaited.iter().filter(|it| self.now < it.until);
         // The cluster has yet to notice the loss of a member that does not answer.
         let doomed = planned
@@ -333,7 +335,8 @@ impl RealTarget<'_> {
     pub(super) fn check_objects(&mut self, look: &Look) {
         let binding = self.binding;
         for (node, member) in binding.members.iter().filter(|_| look.quorate) {
-            let (name, state) = (&member.name, look.state_of(&member.name));
+            let name = &member.name;
+            let state = look.state_of(&member.name);
             match state {
                 NodeStatus::Up => {}
                 NodeStatus::Paused
@@ -381,7 +384,8 @@ impl RealTarget<'_> {
     /// Checks the new state of a role. For a moment of a regroup no node may report quorum although
     /// the roles run, so only the states under quorum are compared.
     pub(super) fn check_change(&mut self, now: RoleState) {
-        let (binding, role) = (self.binding, now.role);
+        let binding = self.binding;
+        let role = now.role;
         let was = self
             .seen
             .last
@@ -440,7 +444,8 @@ impl RealTarget<'_> {
 
     /// Checks the events that a node has logged since its last report.
     pub(super) fn check_events(&mut self, node: NodeId, events: &[Logged]) {
-        let (binding, alias) = (self.binding, self.binding.alias(node));
+        let binding = self.binding;
+        let alias = self.binding.alias(node);
         let Some(report) = self.polls.reports.get(alias).filter(|it| it.look.is_ok()) else {
             return;
         };
@@ -451,17 +456,16 @@ impl RealTarget<'_> {
             .unwrap_or_default();
         for event in events.iter().filter(|it| it.id == RESOURCE_FAILED) {
             let named = named_in(&event.text, &binding.found.resources);
-            let (resource, group) = (
-                named.map_or("a resource", |it| &it.name),
-                named.map(|it| &it.by),
-            );
+            let resource = named.map_or("a resource", |it| &it.name);
+            let group = named.map(|it| &it.by);
             self.check_failure(resource, group, Some(node), since, &event.text);
         }
     }
 
     /// Checks the failed operations that Pacemaker lists, and the roles that stay on their way.
     pub(super) fn check_failures(&mut self) {
-        let (binding, known) = (self.binding, &self.planned.known_failures);
+        let binding = self.binding;
+        let known = &self.planned.known_failures;
         let listed = self.polls.cluster().into_iter().flat_map(|it| &it.failures);
         for it in Vec::from_iter(listed.filter(|it| !known.contains_key(it)).cloned()) {
             let mut resources = binding.found.resources.iter();
@@ -503,7 +507,8 @@ impl RealTarget<'_> {
         let Some(node) = self.binding.members.get(&node).filter(|_| !has_ended) else {
             return;
         };
-        let (role, node) = (role.to_owned(), node.name.clone());
+        let role = role.to_owned();
+        let node = node.name.clone();
         let entry = RemoteOperation::Failed(FailedOn { role, node });
         if let Err(why) = self.guarded.owe(&[entry]) {
             self.raise(Mismatch::Unknown(why.into()), true);
@@ -520,7 +525,8 @@ impl RealTarget<'_> {
         since: Timestamp,
         reason: &str,
     ) {
-        let (binding, planned) = (self.binding, &self.planned);
+        let binding = self.binding;
+        let planned = &self.planned;
         let role = group.and_then(|it| binding.role_named(it));
         let service = role.filter(|it| binding.was_serving(*it));
         let is_asked_for = |it| {

@@ -103,10 +103,8 @@ impl RealTarget<'_> {
         is: Option<ReplicaState>,
     ) -> Truth {
         let names = &self.binding.plan.names;
-        let (group, name) = (
-            names.group(group).map(|it| self.binding.role_name(it)),
-            names.of_node(node),
-        );
+        let group = names.group(group).map(|it| self.binding.role_name(it));
+        let name = names.of_node(node);
         // The last report of a node outlives the node, until a poll has timed out.
         if self.planned.gone.contains(node) {
             return Err(Mismatch::False(format!("{name} is down")));
@@ -240,13 +238,12 @@ impl ClusterView for RealTarget<'_> {
     }
 
     fn resource(&self, resource: ResourceId) -> Observed<Option<ResourceState>> {
-        let (look, plan) = (self.look()?, &self.binding.plan);
+        let look = self.look()?;
+        let plan = &self.binding.plan;
         let find = || {
             let group = plan.model.resources.get(&resource)?.group;
-            let (role, name) = (
-                self.binding.roles.get(&group)?,
-                self.binding.resources.get(&resource)?,
-            );
+            let role = self.binding.roles.get(&group)?;
+            let name = self.binding.resources.get(&resource)?;
             match role.kind {
                 _ if plan.witness_resource == Some(resource) => look.witness.as_ref(),
                 RoleKind::Volume => self.binding.group(look, group),

@@ -77,7 +77,8 @@ impl Survey {
         is_cut: &dyn Fn(usize) -> bool,
     ) -> Operations {
         let rule = Own::group(&format!("cut-{number}"));
-        let (mut operations, mut from) = (Vec::new(), Vec::new());
+        let mut operations = Vec::new();
+        let mut from = Vec::new();
         for side in sides {
             let cut = |node: &Member| RemoteOperation::Cut {
                 node: node.clone(),

@@ -58,7 +58,8 @@ impl Script {
         formed.form(&self.lab)?;
         let mut online = |seen: &Observation| groups.iter().all(|it| seen.online(&it.name));
         formed.wait(Duration::from_secs(300), &mut online);
-        let (mut places, mut starts) = (Vec::new(), Vec::new());
+        let mut places = Vec::new();
+        let mut starts = Vec::new();
         for group in groups {
             let owner = formed.observe().owner(&group.name).unwrap_or("n1");
             places.push(RemoteOperation::Place(

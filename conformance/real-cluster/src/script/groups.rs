@@ -15,7 +15,8 @@ impl Script {
         if !group.after.is_empty() {
             return Err(unfit("it needs groups that wait for others"));
         }
-        let (name, own) = (&group.name, Own::group(&group.name));
+        let name = &group.name;
+        let own = Own::group(&group.name);
         let mut operations = vec![RemoteOperation::AddGroup(own.clone())];
         for one in &group.resources {
             operations.extend(self.resource(name, one)?);

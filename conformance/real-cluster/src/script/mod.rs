@@ -170,7 +170,8 @@ fn settings<const N: usize>(of: &Object, values: [(&str, Option<u32>); N]) -> Ve
 }
 
 fn setting(of: &Object, name: &str, value: impl ToString) -> RemoteOperation {
-    let (of, name) = (of.clone(), name.to_owned());
+    let of = of.clone();
+    let name = name.to_owned();
     RemoteOperation::Set(Property { of, name }, value.to_string())
 }
 

@@ -32,7 +32,8 @@ impl Script {
 
     /// Returns the operations that create a resource of the role, with its dependencies.
     pub(super) fn add_spare(&self, resource: &Resource) -> Operations {
-        let ([address, name, disk], mut operations) = (self.spares(), Vec::new());
+        let [address, name, disk] = self.spares();
+        let mut operations = Vec::new();
         let command = match resource.kind {
             ResourceKind::IpAddress { .. } => SpareCommand::AddAddress(address?),
             ResourceKind::NetworkName { .. } => SpareCommand::AddName {

@@ -26,7 +26,8 @@ fn shapes() -> Vec<Survey> {
 /// Prints how many values have each mark.
 #[test]
 fn every_exact_value_of_a_case_for_real_clusters_has_a_mark() {
-    let (shapes, mut values) = (shapes(), Vec::new());
+    let shapes = shapes();
+    let mut values = Vec::new();
     for case in all_cases()
         .iter()
         .filter(|it| it.generations.contains(&V2022))

@@ -26,7 +26,8 @@ fn file(may: &[May]) -> RealCluster {
 }
 
 fn set(name: &str) -> RemoteOperation {
-    let (of, name) = (Object::Cluster, name.to_owned());
+    let of = Object::Cluster;
+    let name = name.to_owned();
     RemoteOperation::Set(Property { of, name }, "6".to_owned())
 }
 
@@ -79,9 +80,8 @@ fn nodes_lose_power_at_one_moment_and_stop_in_order() {
 
 #[test]
 fn a_script_is_released_before_its_group_goes_and_removed_after_it() {
-    let (group, files) = (Own::group("app"), |it| {
-        RemoteOperation::Recorder(member(1), it)
-    });
+    let group = Own::group("app");
+    let files = |it| RemoteOperation::Recorder(member(1), it);
     let hang = RecorderFiles::Flags(Own::resource("app", "script"), vec![RecorderFlag::Hang]);
     let done = [
         RemoteOperation::AddGroup(group.clone()),
@@ -134,13 +134,10 @@ fn only_a_node_without_power_may_be_silent_and_it_must_be() {
     // Without nodes in the file no session is opened.
     let mut cluster = Cluster::new(&two_nodes(&ALL).file);
     let looks = |look| Looks::from([(member(1).alias, look)]);
-    let (answers, silent) = (
-        looks(Ok(Look::default())),
-        looks(Err(crate::Error::TimedOut("silent".to_owned()))),
-    );
-    let (mut faults, turn) = (Faults::default(), |it| {
-        [RemoteOperation::Node(member(1), it)]
-    });
+    let answers = looks(Ok(Look::default()));
+    let silent = looks(Err(crate::Error::TimedOut("silent".to_owned())));
+    let mut faults = Faults::default();
+    let turn = |it| [RemoteOperation::Node(member(1), it)];
     assert!(faults.watch(&mut cluster, &silent).is_err());
     faults
         .after(&mut cluster, &turn(NodeAction::PowerOff))

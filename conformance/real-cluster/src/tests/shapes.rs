@@ -73,7 +73,8 @@ fn the_safe_profile_takes_a_quarter_of_an_hour_and_covers_its_subjects() {
     for nodes in [1, 2, 16] {
         let mut survey = cluster(nodes, "none", 1, V2022);
         survey.file.may = vec![May::OwnGroups];
-        let (mut whole, mut ids) = (crate::Forecast::default(), Vec::new());
+        let mut whole = crate::Forecast::default();
+        let mut ids = Vec::new();
         for case in &cases {
             if let Ok(forecast) = survey.rehearse(case, V2022, TIMEOUT) {
                 whole.add(&forecast);
@@ -152,10 +153,8 @@ fn quorum_and_timing_follow_other_shapes_and_settings() {
         voteless,
         without_hooks,
     ] {
-        let (quorum, timing) = (
-            applying(&survey, "quorum/"),
-            applying(&survey, "failover-timing/"),
-        );
+        let quorum = applying(&survey, "quorum/");
+        let timing = applying(&survey, "failover-timing/");
         let shape = survey.shape();
         assert!(quorum.len() >= 8, "{shape:?}: {quorum:?}");
         assert!(timing.len() >= 4, "{shape:?}: {timing:?}");

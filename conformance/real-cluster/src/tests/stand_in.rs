@@ -279,7 +279,8 @@ impl Subject for Simulated {
         let end = self.elapsed() + bound;
         loop {
             self.plant();
-            let (before, mut held) = (owners(self.observe()), false);
+            let before = owners(self.observe());
+            let mut held = false;
             let left = end.saturating_sub(self.elapsed());
             let has_ended = self.cluster.wait(left, &mut |seen| {
                 held = until(seen);

@@ -34,7 +34,9 @@ fn of_seed(seed: u64) -> StandIn {
 fn mistakes(seed: u64) -> Vec<String> {
     let tuning = of_seed(seed);
     let survey = &tuning.survey;
-    let (release, mut passed, mut wrong) = (survey.generation, 0, Vec::new());
+    let release = survey.generation;
+    let mut passed = 0;
+    let mut wrong = Vec::new();
     for case in all_cases()
         .iter()
         .filter(|it| it.generations.contains(&release))

@@ -22,10 +22,13 @@ impl dyn Supervisor + '_ {
         let Guarded {
             cluster, progress, ..
         } = &*self.guarded();
-        let (boot, clock, progress) = (cluster.file.boot_timeout, cluster.clock.clone(), *progress);
+        let boot = cluster.file.boot_timeout;
+        let clock = cluster.clock.clone();
+        let progress = *progress;
         let boots = owed.iter().any(|it| it.needs() == May::Reboot) || !cluster.away.is_empty();
         let limit = UNDO_MAX + if boots { boot } else { Duration::ZERO };
-        let (mut left, began) = (owed.clone(), clock.now());
+        let mut left = owed.clone();
+        let began = clock.now();
         left.retain(|it| !self.heals_at_once(it));
         let mut tell_at = AGAIN * 15;
         let why = loop {

@@ -88,7 +88,8 @@ impl Restoration {
 
     /// Restores all roles, and returns why some are not restored yet.
     pub(super) fn finish(&mut self, supervisor: &mut dyn Supervisor) -> Vec<String> {
-        let (mut end, mut why) = (supervisor.now() + UNDO_MAX, None);
+        let mut end = supervisor.now() + UNDO_MAX;
+        let mut why = None;
         while !self.is_done() && supervisor.now() < end {
             match self.advance(supervisor, true) {
                 Ok(true) => {
@@ -126,7 +127,8 @@ impl Restoration {
         are_nodes_back: bool,
     ) -> Result<bool, Error> {
         let look = supervisor.look_at_cluster()?.ok_or_else(no_member)?;
-        let (failures, is_pacemaker) = (supervisor.guarded().failures()?, is_pacemaker(supervisor));
+        let failures = supervisor.guarded().failures()?;
+        let is_pacemaker = is_pacemaker(supervisor);
         self.heard_at = supervisor.now();
         self.claim(supervisor, &look);
         let calm = is_pacemaker.then(|| supervisor.forecast(&[])).transpose()?;
@@ -139,7 +141,8 @@ impl Restoration {
         self.is_busy = calm
             .as_ref()
             .is_some_and(|it| pacemaker::is_busy(&look, it));
-        let (mut due, now) = (Vec::new(), supervisor.now());
+        let mut due = Vec::new();
+        let now = supervisor.now();
         let all = self.entries.iter_mut().enumerate();
         for (index, entry) in all.filter(|(_, entry)| entry.status == Status::Open) {
             let is_unanswered = supervisor.is_unanswered(&entry.role.name);

@@ -73,7 +73,8 @@ impl dyn Supervisor + '_ {
     /// Returns a report of each node that is newer than this call. Once a member has answered, no
     /// node is waited for whose polls have failed or are overdue.
     pub(crate) fn look(&mut self) -> Looks {
-        let (began, aliases) = (self.now(), self.guarded().cluster.aliases());
+        let began = self.now();
+        let aliases = self.guarded().cluster.aliases();
         let (looks, speaker) = loop {
             let now = self.now();
             let Some(polls) = self.polls() else {
@@ -147,10 +148,8 @@ impl dyn Supervisor + '_ {
     /// Returns the state that Pacemaker would reach by these operations, or by itself.
     pub(super) fn forecast(&mut self, operations: &[RemoteOperation]) -> Result<Look, Error> {
         let cluster = &self.guarded().cluster;
-        let (node, limit) = (
-            cluster.speaker.clone().ok_or_else(no_member)?,
-            cluster.clock.now() + POLL_MAX,
-        );
+        let node = cluster.speaker.clone().ok_or_else(no_member)?;
+        let limit = cluster.clock.now() + POLL_MAX;
         let steps = [operations.to_vec()];
         cluster.send(&node, Channel::Main, Request::Forecast(&steps))?;
         loop {

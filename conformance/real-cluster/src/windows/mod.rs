@@ -227,10 +227,8 @@ fn cut(rule: &Own, from: &[String]) -> String {
 }
 
 fn of_role(role: &Role, command: &RoleCommand) -> Option<String> {
-    let (name, verb) = (
-        text(&role.name),
-        |on: bool| if on { "Start" } else { "Stop" },
-    );
+    let name = text(&role.name);
+    let verb = |on: bool| if on { "Start" } else { "Stop" };
     let resource = |it: &String| format!("Get-RoleResource {name} {}", text(it));
     let moving = |to: Option<&Member>| {
         let node = to
@@ -321,13 +319,15 @@ fn files(what: &RecorderFiles) -> String {
 /// Returns the command that adds a recording resource, a script that logs the calls of its entry
 /// points. The resource gets a separate resource host, so that a hang affects no other resource.
 fn recorder(group: &Own, resource: &Own, policy: &[(String, String)]) -> String {
-    let (group, resource) = (text(group), text(resource));
+    let group = text(group);
+    let resource = text(resource);
     let add = format!(
         "Add-ClusterResource {resource} -Group {group} -ResourceType 'Generic Script' \
          -SeparateMonitor | Set-ClusterParameter ScriptFilepath \"$Recorder\\recorder.js\""
     );
     let set = |all: String, (name, value): &(String, String)| {
-        let (name, value) = (text(name), text(value));
+        let name = text(name);
+        let value = text(value);
         format!("{all}; Set-Property (Get-ClusterResource {resource}) {name} {value}")
     };
     policy.iter().fold(add, set)

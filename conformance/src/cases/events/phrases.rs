@@ -36,10 +36,8 @@ pub(super) fn the_cluster_log_has_the_usual_phrases() -> Case {
         source: &[("17", Mark::Secondary)],
         generations: SINCE_2016,
         run: Box::new(|trial| {
-            let (lab, owners) = (
-                Lab::of(2).witness(Witness::Disk),
-                "owners: { preferred: n2 },",
-            );
+            let lab = Lab::of(2).witness(Witness::Disk);
+            let owners = "owners: { preferred: n2 },";
             trial.form(&lab.program_in_group(owners, "restart: { limit: 0 }"))?;
             trial.act("{ do: move, group: Cluster Group, to: n1 }")?;
             trial.run(secs(30));

@@ -13,7 +13,8 @@ use crate::trial::Trial;
 use crate::words::Worded;
 
 pub(super) fn verify(trial: &mut Trial<'_>, row: &Row) -> Result<(), Stop> {
-    let (is_real, lab) = (trial.shape().is_some(), Lab::at_least(1));
+    let is_real = trial.shape().is_some();
+    let lab = Lab::at_least(1);
     let is_shown = !is_real || row.is_in_module;
     trial.requires("a property that the PowerShell module lacks", is_shown)?;
     trial.form(&if row.is_own() { lab.program("") } else { lab })?;
@@ -111,7 +112,8 @@ fn has_default(
 /// No source settles the default for 2016 and 2019, so these releases may have the documented or
 /// the captured value.
 fn expected_default(trial: &mut Trial<'_>, row: &Row, told: &PlainReply) -> Exact<&'static str> {
-    let (generation, name) = (trial.generation(), row.name);
+    let generation = trial.generation();
+    let name = row.name;
     let documented = (row.unset)(generation);
     match row.captured {
         Some(captured)

@@ -61,7 +61,8 @@ pub(super) const fn documented(
     unset: fn(Generation) -> &'static str,
     source: &'static [Source],
 ) -> Row {
-    let (taken, refused): (&[&str], &[&str]) = (&[], &[]);
+    let taken: &[&str] = &[];
+    let refused: &[&str] = &[];
     Row {
         owner,
         name,

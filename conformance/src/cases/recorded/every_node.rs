@@ -75,9 +75,11 @@ fn form(
         format!("{name}: {{ type: generic-script, script: 'true', policy: {{ {policy} }} }}")
     });
     let resources = resources.collect::<Vec<_>>().join(", ");
-    let (mut lab, mut firsts) = (Lab::of(3).or_nodes(least_nodes..), Vec::new());
+    let mut lab = Lab::of(3).or_nodes(least_nodes..);
+    let mut firsts = Vec::new();
     for number in 1..=count {
-        let (node, name) = (format!("n{number}"), format!("app{number}"));
+        let node = format!("n{number}");
+        let name = format!("app{number}");
         let owners = match is_pacemaker {
             true => String::new(),
             false => format!("owners: {{ preferred: [{node}] }},"),

@@ -188,7 +188,8 @@ fn checks_resume_after_a_restart() -> Case {
         generations: SINCE_2008,
         run: Box::new(|trial| {
             form(trial, 1, &format!("{OFTEN}, restart: {{ limit: 3 }}"))?;
-            let (owner, mark) = (trial.owner("app")?, mark(trial));
+            let owner = trial.owner("app")?;
+            let mark = mark(trial);
             trial.fault(format!("{{ resource: {SCRIPT}, do: fail }}"))?;
             trial.within(secs(60), "the script fails and gets Online again", |seen| {
                 let mut after = since(seen, mark).skip_while(|it| !it.failed);

@@ -28,7 +28,8 @@ pub(super) fn cases() -> Vec<Case> {
 /// Asserts the interval of a check from the gaps between its calls. The median decides: a busy
 /// node delays single calls, and no source says whether LooksAlive is left out when IsAlive is due.
 fn is_polled(trial: &mut Trial<'_>, entry: EntryName, every: Duration) -> Result<(), Stop> {
-    let (name, time) = (entry.label(), (every * 7).min(secs(70)).max(every * 7 / 2));
+    let name = entry.label();
+    let time = (every * 7).min(secs(70)).max(every * 7 / 2);
     let calls = watch(trial, time)
         .into_iter()
         .filter(|it| it.entry == entry);

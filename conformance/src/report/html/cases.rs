@@ -30,7 +30,9 @@ pub(super) fn write_open(
             Verdict::Failed if was_better && !row.flaky => "new failure".to_owned(),
             _ => row.label(),
         };
-        let (tone, title, case) = (row.tone(), Text(&row.title), Text(&row.case));
+        let tone = row.tone();
+        let title = Text(&row.title);
+        let case = Text(&row.case);
         write!(
             f,
             "<section class=card><h2><b class={tone}>{} {label}</b> {title} \
@@ -68,7 +70,8 @@ pub(super) fn write_all(f: &mut Formatter<'_>, columns: &[Column<'_>]) -> fmt::R
         }
     }
     for (family, cases) in families {
-        let (anchor, name) = (family.anchor(), Text(family.name));
+        let anchor = family.anchor();
+        let name = Text(family.name);
         write!(
             f,
             "<section class='card family' id={anchor}><h2>{name}</h2>"
@@ -80,10 +83,8 @@ pub(super) fn write_all(f: &mut Formatter<'_>, columns: &[Column<'_>]) -> fmt::R
         let (ran, others) = cases.split_at(applying);
         ran.iter().try_for_each(|it| write_case(f, it))?;
         if !others.is_empty() {
-            let (count, open) = (
-                counted(others.len(), "case"),
-                if ran.is_empty() { " open" } else { "" },
-            );
+            let count = counted(others.len(), "case");
+            let open = if ran.is_empty() { " open" } else { "" };
             write!(
                 f,
                 "<details{open}><summary>Not applicable: {count}</summary>"
@@ -116,7 +117,8 @@ fn write_case(f: &mut Formatter<'_>, runs: &Runs<'_>) -> fmt::Result {
     let Some((_, first)) = runs.first() else {
         return Ok(());
     };
-    let (title, case) = (Text(&first.title), Text(&first.case));
+    let title = Text(&first.title);
+    let case = Text(&first.case);
     write!(
         f,
         "\n<h3 id='{case}'>{title} <small><code>{case}</code></small></h3>"
@@ -145,7 +147,8 @@ fn write_case(f: &mut Formatter<'_>, runs: &Runs<'_>) -> fmt::Result {
         let why = row.why.as_deref().map(|it| split_reason(it).0);
         let why = why.map(|it| format!("<td><td colspan=3>{}", Text(it)));
         let cells = Vec::from_iter(why.into_iter().chain(lines.iter().map(Line::cells)));
-        let (span, tone) = (cells.len().max(1), row.tone());
+        let span = cells.len().max(1);
+        let tone = row.tone();
         write!(f, "<tr><td rowspan={span}>{}", Text(&heads.join(" · ")))?;
         write!(
             f,

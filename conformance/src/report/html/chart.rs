@@ -50,7 +50,8 @@ struct Bar<'a> {
 impl Bar<'_> {
     /// Returns the place and the title of the time, which the bars of all columns share.
     fn phase(&self) -> (usize, &str, &str) {
-        let (case, what) = (self.row.case.as_str(), self.time.what.as_str());
+        let case = self.row.case.as_str();
+        let what = self.time.what.as_str();
         let place = MAIN
             .iter()
             .take_while(|(of, time, _)| (*of, *time) != (case, what))
@@ -72,7 +73,8 @@ pub(super) fn write(f: &mut Formatter<'_>, columns: &[Column<'_>]) -> fmt::Resul
     let mut bars = Vec::new();
     for (column, row) in ran(columns) {
         bars.extend(row.times.iter().filter_map(|time| {
-            let (head, bound) = (&column.head, time.bound.as_ref()?);
+            let head = &column.head;
+            let bound = time.bound.as_ref()?;
             Some(Bar {
                 head,
                 row,
@@ -219,7 +221,8 @@ impl Axis {
         let Bar { time, bound, .. } = bar;
         let miss = time.miss().map(|it| format!(", {it}"));
         let tone = miss.as_ref().map(|_| format!(" class={}", Tone::Bad));
-        let (miss, tone) = (miss.unwrap_or_default(), tone.unwrap_or_default());
+        let miss = miss.unwrap_or_default();
+        let tone = tone.unwrap_or_default();
         write!(f, "<span>{}</span><svg role=img{tone}>", Text(head))?;
         write!(
             f,
@@ -230,7 +233,8 @@ impl Axis {
         for x in self.ticks().map(|it| self.at(it)) {
             write!(f, "<line class=tick x1={x} x2={x} y1=0 y2=20 />")?;
         }
-        let (from, to) = (self.at(bound.least_ms), self.at(bound.most_ms));
+        let from = self.at(bound.least_ms);
+        let to = self.at(bound.most_ms);
         write!(f, "<line class=bound x1={from} x2={to} y1=10 y2=10 />")?;
         if bound.most_ms > self.end_ms() {
             write!(f, "<text x=100% dx=5 y=14>▸</text>")?;

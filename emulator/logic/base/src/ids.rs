@@ -329,7 +329,8 @@ impl fmt::Display for Epoch {
 
 impl fmt::Display for PaxosTag {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (next, last) = (Epoch(self.next_epoch), Epoch(self.last_epoch));
+        let next = Epoch(self.next_epoch);
+        let last = Epoch(self.last_epoch);
         write!(f, "{next}:{last}:{}", self.sequence)
     }
 }

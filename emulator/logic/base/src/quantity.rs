@@ -24,7 +24,9 @@ pub enum QuantityError {
 /// # Errors
 /// The text is no duration.
 pub fn duration(text: &str) -> Result<Duration, QuantityError> {
-    let (mut rest, mut micros, mut unit_before) = (text, 0_u64, Some(u64::MAX));
+    let mut rest = text;
+    let mut micros = 0_u64;
+    let mut unit_before = Some(u64::MAX);
     loop {
         let unit_start = rest.find(char::is_alphabetic).unwrap_or(rest.len());
         let next = rest[unit_start..].find(|c: char| c.is_ascii_digit());

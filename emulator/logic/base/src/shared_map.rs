@@ -107,7 +107,8 @@ impl<K: Ord, V> SharedMap<K, V> {
         V: PartialEq,
     {
         let is_same = self.is_clone_of(after);
-        let (mut old, mut new) = (self.iter(), after.iter());
+        let mut old = self.iter();
+        let mut new = after.iter();
         std::iter::from_fn(move || (!is_same).then(|| next_difference(&mut old, &mut new))?)
     }
 
@@ -185,12 +186,14 @@ fn next_difference<'a, K: Ord, V: PartialEq>(
     loop {
         if old.entries.is_empty() && new.entries.is_empty() {
             // Comparing the pointers in the lists spares a cache miss for each shared chunk.
-            let (before, after) = (old.chunks.as_slice(), new.chunks.as_slice());
+            let before = old.chunks.as_slice();
+            let after = new.chunks.as_slice();
             let pairs = before.iter().zip(after);
             let shared = pairs.take_while(|(a, b)| Arc::ptr_eq(a, b)).count();
             (old.chunks, new.chunks) = (before[shared..].iter(), after[shared..].iter());
         }
-        let (before, after) = (old.rest(), new.rest());
+        let before = old.rest();
+        let after = new.rest();
         let equal = if std::ptr::eq(before, after) {
             before.len()
         } else {
@@ -315,7 +318,8 @@ mod tests {
     type Both = (SharedMap<u64, u64>, BTreeMap<u64, u64>);
 
     fn change((ours, theirs): &mut Both, rng: &mut Rng, removals_in_ten: u64) {
-        let (key, value) = (rng.below(600), rng.below(3));
+        let key = rng.below(600);
+        let value = rng.below(3);
         match rng.below(10) < removals_in_ten {
             true => assert_eq!(ours.remove(&key), theirs.remove(&key)),
             false => assert_eq!(ours.insert(key, value), theirs.insert(key, value)),
@@ -324,7 +328,8 @@ mod tests {
 
     #[test]
     fn it_agrees_with_a_btree_map_and_its_copies_keep_what_they_had() {
-        let (mut rng, mut now) = (Rng::new(1, 0), Both::default());
+        let mut rng = Rng::new(1, 0);
+        let mut now = Both::default();
         for round in 0..400 {
             let before = now.clone();
             for _ in 0..rng.below(60) {

@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Returns the items that can start, given each item with its providers. An item cannot start if it
 /// depends on a cycle or on a missing provider.
 pub fn startable<T: Ord + Copy>(all: impl Iterator<Item = (T, BTreeSet<T>)>) -> BTreeSet<T> {
-    let (mut waiting, mut dependents) = (BTreeMap::new(), BTreeMap::<T, Vec<T>>::new());
+    let mut waiting = BTreeMap::new();
+    let mut dependents = BTreeMap::<T, Vec<T>>::new();
     for (id, providers) in all {
         providers
             .iter()

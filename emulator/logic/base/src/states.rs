@@ -78,7 +78,10 @@ impl GroupState {
     /// derivation).
     #[must_use]
     pub fn derive(resources: impl IntoIterator<Item = ResourceState>) -> Self {
-        let (mut failed, mut pending, mut online, mut offline) = (false, false, false, false);
+        let mut failed = false;
+        let mut pending = false;
+        let mut online = false;
+        let mut offline = false;
         for state in resources {
             match state {
                 ResourceState::Failed => failed = true,

@@ -35,7 +35,8 @@ impl Node {
     /// Returns `None` if the packet is not addressed to a node or no route to that node is up.
     #[must_use]
     pub fn tunnel(&self, packet: &[u8]) -> Option<(NetworkId, NodeId, Vec<u8>)> {
-        let (me, to) = (self.config.me, tunnel::receiver(packet)?);
+        let me = self.config.me;
+        let to = tunnel::receiver(packet)?;
         let network = self.best_route(to)?;
         Some((network, to, tunnel::wrap(me, to, packet)))
     }

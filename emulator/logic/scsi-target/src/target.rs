@@ -53,7 +53,8 @@ impl<S: Store> Target<S> {
         for (unit, store) in config.units.iter().zip(stores) {
             units[usize::from(unit.lun.0)] = Some(Unit::new(unit.clone(), store));
         }
-        let (nexuses, tasks) = (Nexuses::default(), Tasks::default());
+        let nexuses = Nexuses::default();
+        let tasks = Tasks::default();
         Ok(Self {
             config,
             units,

@@ -81,7 +81,8 @@ mod tests {
             let table = crate::partition(&pieces[0].bytes).unwrap();
             let at = u64::from(table.lba) * 512;
             let boot = pieces.iter().find(|piece| piece.offset == at).unwrap();
-            let (clean, mut boot) = (boot.bytes.clone(), boot.bytes.clone());
+            let clean = boot.bytes.clone();
+            let mut boot = boot.bytes.clone();
             assert!(
                 !is_in_use(&boot) && !is_corrupt(&boot),
                 "setup leaves it cleanly"

@@ -134,11 +134,9 @@ fn partitions(disk: Disk, reserve: Reserve) -> Option<Vec<Partition>> {
             blocks: u32::try_from(blocks).ok()?,
         })
     };
-    let (copy_end, linux, end) = (
-        block(COPY_OFFSET + COPY_BYTES),
-        block(LINUX_START),
-        disk.blocks,
-    );
+    let copy_end = block(COPY_OFFSET + COPY_BYTES);
+    let linux = block(LINUX_START);
+    let end = disk.blocks;
     let copy = partition(KIND_COPY, block(COPY_OFFSET), copy_end)?;
     Some(match reserve {
         Reserve::Nothing | Reserve::SharedFile => {

@@ -63,7 +63,8 @@ impl Codec for Generation {
     }
 
     fn decode(reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
-        let (of, tag) = ("Generation", u8::decode(reader)?);
+        let of = "Generation";
+        let tag = u8::decode(reader)?;
         let known = Self::ALL.get(usize::from(tag)).copied();
         known.ok_or(DecodeError::UnknownTag { of, tag })
     }

@@ -56,7 +56,8 @@ impl Dns {
         }
         put_controller(&mut server, options, &domain)?;
         let journal = Journal::create(&path, &lines(&server.kept())).map_err(failed)?;
-        let (server, delay) = (Mutex::new(server), Mutex::default());
+        let server = Mutex::new(server);
+        let delay = Mutex::default();
         Ok(Self {
             server,
             journal,

@@ -121,7 +121,8 @@ impl Netbios {
         (socket, gate): (UdpSocket, Gate),
         segment: Option<UdpSocket>,
     ) {
-        let (mut buffer, mut aloud) = (vec![0; PACKET_BYTES_MAX], vec![0; PACKET_BYTES_MAX]);
+        let mut buffer = vec![0; PACKET_BYTES_MAX];
+        let mut aloud = vec![0; PACKET_BYTES_MAX];
         loop {
             let sent = tokio::select! {
                 received = socket.recv_from(&mut buffer) => self.handle(&gate, received, &buffer),
@@ -224,7 +225,9 @@ fn segment_in(routes: &str, address: Ipv4Addr) -> Option<Ipv4Addr> {
     let segment = |line: &str| {
         let columns: Vec<&str> = line.split_whitespace().collect();
         let at = |index: usize| number(columns.get(index)?).map(u32::from_be_bytes);
-        let (net, gateway, mask) = (at(1)?, at(2)?, at(7)?);
+        let net = at(1)?;
+        let gateway = at(2)?;
+        let mask = at(7)?;
         let is_ours = mask != 0 && gateway == 0 && u32::from(address) & mask == net;
         is_ours.then_some((mask, Ipv4Addr::from(net | !mask)))
     };

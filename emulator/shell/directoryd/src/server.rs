@@ -209,10 +209,8 @@ async fn listen(options: &Options, services: &Arc<Services>) -> Result<Addresses
         ),
     ] {
         let at = SocketAddr::new(options.listen, port);
-        let (udp, tcp) = (
-            bind_udp(options, name, at).await?,
-            bind_tcp(options, name, at).await?,
-        );
+        let udp = bind_udp(options, name, at).await?;
+        let tcp = bind_tcp(options, name, at).await?;
         tokio::spawn(datagrams(
             udp,
             service(services, of, at, Transport::Datagram),
@@ -272,7 +270,8 @@ enum Of {
 }
 
 fn service(services: &Arc<Services>, of: Of, at: SocketAddr, transport: Transport) -> Service {
-    let (dns, accounts) = (Arc::clone(&services.dns), Arc::clone(&services.accounts));
+    let dns = Arc::clone(&services.dns);
+    let accounts = Arc::clone(&services.accounts);
     match of {
         Of::Dns => Arc::new(move |peer, asked| dns.answer(peer, transport, asked)),
         Of::Kerberos => Arc::new(move |_, asked| accounts.tickets(transport, asked)),

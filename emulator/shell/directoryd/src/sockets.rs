@@ -91,7 +91,8 @@ fn answer_all(
     buffer: &mut [u8],
     first: (usize, SocketAddr),
 ) -> Vec<(SocketAddr, Answers)> {
-    let (mut left, mut next) = (Vec::new(), Some(first));
+    let mut left = Vec::new();
+    let mut next = Some(first);
     for others in (0..TURN).rev() {
         let Some((length, peer)) = next.take() else {
             break;

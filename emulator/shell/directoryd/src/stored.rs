@@ -200,11 +200,13 @@ mod tests {
         let whole = include_bytes!("../tests/format-2/accounts.der");
         let mut rest = &whole[..];
         while let Some((record, tail)) = der::element(rest) {
-            let (start, path) = (whole.len() - rest.len(), Path::new(ACCOUNTS));
+            let start = whole.len() - rest.len();
+            let path = Path::new(ACCOUNTS);
             let mut flipped = whole.to_vec();
             flipped[start + 2] ^= 0x40;
             assert!(Stored::default().replay(path, &flipped).is_err(), "{start}");
-            let (mut stored, cut) = (Stored::default(), &whole[..start + record.len() - 7]);
+            let mut stored = Stored::default();
+            let cut = &whole[..start + record.len() - 7];
             assert_eq!(stored.replay(path, cut).is_ok(), start > 0);
             assert_eq!(stored.torn.len(), usize::from(start > 0));
             rest = tail;

@@ -122,7 +122,8 @@ fn clients_find_their_configuration_in_the_folder() {
 fn faults_come_and_go_through_the_control_socket() {
     let folder = tempfile::tempdir().unwrap();
     let server = start(folder.path());
-    let (at, control) = (address(&server, "dns"), folder.path().join("control"));
+    let at = address(&server, "dns");
+    let control = folder.path().join("control");
     let refuse = r#"{"directory":["dns"],"do":["refuse-updates"]}"#;
     assert!(send_command(&control, refuse).contains("true"));
     assert_eq!(ask(at, UPDATE).unwrap()[3] & 15, 5);

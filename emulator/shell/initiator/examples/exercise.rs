@@ -144,7 +144,8 @@ impl Bench {
 
     /// Two initiator ports and one reservation.
     async fn reservations(&self) -> Step {
-        let (one, two) = (self.open(1, |_| {}), self.open(2, |_| {}));
+        let one = self.open(1, |_| {});
+        let two = self.open(2, |_| {});
         let kind = ReservationType::WriteExclusiveRegistrantsOnly;
         self.out(&one, Out::register_and_ignore(Some(KEYS[0])))
             .await?;

@@ -220,7 +220,8 @@ impl Flow<'_> {
     fn run(&mut self, start: Instant) -> Outcome<()> {
         let mut under_way = 0;
         let mut input = vec![0; 4 << 20];
-        let (mut from, mut to) = (0, 0);
+        let mut from = 0;
+        let mut to = 0;
         loop {
             let going = start.elapsed() < self.load.time;
             while going && under_way < self.load.depth {
@@ -331,7 +332,8 @@ impl Flow<'_> {
 
     /// Data-Out PDUs for an R2T.
     fn burst(&mut self, r2t: &Header) {
-        let (offset, length) = (r2t.get32(40), r2t.get32(44));
+        let offset = r2t.get32(40);
+        let length = r2t.get32(44);
         let mut sent = 0;
         let mut number = 0;
         while sent < length {

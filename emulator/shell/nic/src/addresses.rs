@@ -102,7 +102,8 @@ async fn announce(
     (network, address): (NetworkId, Ipv4Addr),
     frame: Vec<u8>,
 ) {
-    let (began, mut announced) = (Instant::now(), 1);
+    let began = Instant::now();
+    let mut announced = 1;
     loop {
         sleep(DEFEND_AFTER / 2).await;
         let is_due = announced < ANNOUNCEMENTS && began.elapsed() >= ANNOUNCE_EVERY * announced;
@@ -177,7 +178,8 @@ impl Hold {
 
     /// Probes and adds an IPv4 address. Returns the task that keeps announcing it.
     async fn put_v4(&self, tap: &Tap, address: Ipv4Addr) -> Result<JoinHandle<()>, u32> {
-        let (machine, network) = (&self.machine, tap.adapter.network);
+        let machine = &self.machine;
+        let network = tap.adapter.network;
         machine.claims.begin(network, address);
         for _probe in 0..PROBES {
             machine.send_frame(network, arp::probe(tap.mac, address));

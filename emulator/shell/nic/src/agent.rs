@@ -278,7 +278,8 @@ impl Machine {
         let (node, heard) = mpsc::channel(QUEUE_MAX);
         *self.node.lock() = Some(node);
         for network in self.unplugged.lock().iter() {
-            let (network, up) = (*network, false);
+            let network = *network;
+            let up = false;
             self.send_to_node(FromFabric::Link { network, up });
         }
         heard

@@ -125,7 +125,8 @@ mod tests {
 
     #[test]
     fn whoever_has_the_address_or_probes_for_it_as_well_is_in_conflict() {
-        let (me, other) = (mac_of(0, 1), mac_of(0, 2));
+        let me = mac_of(0, 1);
+        let other = mac_of(0, 2);
         assert!(is_conflict(&announcement(other, ADDRESS), me, ADDRESS));
         assert!(is_conflict(&probe(other, ADDRESS), me, ADDRESS));
         let answer = answer(other, ADDRESS, (me, Ipv4Addr::UNSPECIFIED));
@@ -134,7 +135,8 @@ mod tests {
 
     #[test]
     fn my_own_words_and_those_about_other_addresses_are_no_conflict() {
-        let (me, other) = (mac_of(0, 1), mac_of(0, 2));
+        let me = mac_of(0, 1);
+        let other = mac_of(0, 2);
         assert!(!is_conflict(&announcement(me, ADDRESS), me, ADDRESS));
         assert!(!is_conflict(&probe(me, ADDRESS), me, ADDRESS));
         assert!(!is_conflict(&announcement(other, OTHER), me, ADDRESS));

@@ -47,15 +47,14 @@ pub(crate) async fn listen(machine: Arc<Machine>, network: NetworkId, address: I
 }
 
 async fn accept(machine: &Arc<Machine>, network: NetworkId, address: Ipv4Addr) -> io::Result<()> {
-    let (listener, mut readers) = (TcpListener::bind((address, PORT)).await?, JoinSet::new());
+    let listener = TcpListener::bind((address, PORT)).await?;
+    let mut readers = JoinSet::new();
     loop {
         if readers.len() >= CONNECTIONS_MAX {
             readers.join_next().await;
         }
-        let (mut stream, machine) = (
-            listener.accept().await?.0.take(MESSAGE_BYTES_MAX),
-            Arc::clone(machine),
-        );
+        let mut stream = listener.accept().await?.0.take(MESSAGE_BYTES_MAX);
+        let machine = Arc::clone(machine);
         readers.spawn(timeout(MESSAGE_TIMEOUT, async move {
             let mut bytes = Vec::new();
             // Ignore empty connections, such as those that only check whether the port is open.

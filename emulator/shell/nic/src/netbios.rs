@@ -147,7 +147,8 @@ fn bind(address: Ipv4Addr) -> io::Result<UdpSocket> {
 }
 
 async fn serve(host: Arc<Mutex<Host>>, direct: UdpSocket, broadcast: UdpSocket) {
-    let (mut first, mut second) = ([0; PACKET_BYTES_MAX], [0; PACKET_BYTES_MAX]);
+    let mut first = [0; PACKET_BYTES_MAX];
+    let mut second = [0; PACKET_BYTES_MAX];
     loop {
         let (received, buffer) = tokio::select! {
             received = direct.recv_from(&mut first) => (received, &first),

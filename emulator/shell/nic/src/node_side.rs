@@ -39,7 +39,8 @@ async fn serve_incarnation(machine: Arc<Machine>, stream: UnixStream) {
     tasks.spawn(write_to_service(writer, machine.attach()));
     let hang_timeout = watch::Sender::new(None);
     if let Some(process) = process {
-        let (machine, timeout) = (Arc::clone(&machine), hang_timeout.subscribe());
+        let machine = Arc::clone(&machine);
+        let timeout = hang_timeout.subscribe();
         tasks.spawn(service::watch(machine, (node, process), timeout));
     }
     for (network, address) in machine.datagrams.addresses() {

@@ -53,7 +53,8 @@ impl Pieces {
         let (number, head) = head.split_first_chunk::<4>()?;
         let (index, head) = head.split_first_chunk::<2>()?;
         let count = u16::from_be_bytes(head.try_into().ok()?);
-        let (number, index) = (u32::from_be_bytes(*number), u16::from_be_bytes(*index));
+        let number = u32::from_be_bytes(*number);
+        let index = u16::from_be_bytes(*index);
         if index >= count || piece.len() > PIECE {
             return None;
         }

@@ -69,7 +69,8 @@ impl Portals {
                 tokio::time::sleep(ACCEPT_PAUSE).await;
                 continue;
             };
-            let (portals, disconnects) = (self.clone(), self.disconnects.subscribe());
+            let portals = self.clone();
+            let disconnects = self.disconnects.subscribe();
             tokio::spawn(async move {
                 tokio::select! {
                     // A relay error needs no report: both ends see the connection close, and the

@@ -50,7 +50,8 @@ pub fn inspect(path: &Path) -> Result<Width, String> {
 /// # Errors
 /// When the file is not a resource DLL that the monitor can load.
 pub fn examine(path: &Path) -> Result<(Width, Option<String>), String> {
-    let (image, shown) = (read(path)?, path.display());
+    let image = read(path)?;
+    let shown = path.display();
     let width = match image.architecture {
         Architecture::X86_64 => Width::Bits64,
         Architecture::I386 => Width::Bits32,
@@ -65,7 +66,9 @@ pub fn examine(path: &Path) -> Result<(Width, Option<String>), String> {
             "{shown} does not export Startup, so it is not a resource DLL of version 1"
         ));
     }
-    let (mut imports, mut seen, mut missing) = (image.imports, BTreeSet::new(), BTreeSet::new());
+    let mut imports = image.imports;
+    let mut seen = BTreeSet::new();
+    let mut missing = BTreeSet::new();
     while let Some((library, function)) = imports.pop() {
         if OURS.contains(&library.as_str()) {
             if !is_provided(&library, &function) {

@@ -168,12 +168,11 @@ impl Message {
         let mut head = [[0; 4]; 8];
         from.read_exact(head.as_flattened_mut())?;
         let [kind, id, first, second, third, key, name, data] = head.map(u32::from_le_bytes);
-        let (key, name) = (read_text(from, key)?, read_text(from, name)?);
+        let key = read_text(from, key)?;
+        let name = read_text(from, name)?;
         let data = read_part(from, data)?;
-        let (of, recurse) = (
-            ResourceId(first.try_into().unwrap_or(u16::MAX)),
-            second != 0,
-        );
+        let of = ResourceId(first.try_into().unwrap_or(u16::MAX));
+        let recurse = second != 0;
         let ask = |request| {
             Ok(Self::Request {
                 ticket: id,
@@ -262,7 +261,8 @@ mod tests {
     #[test]
     fn a_log_entry_becomes_one_line_and_damaged_frames_are_refused() {
         let body = text("a\nb\n");
-        let (level, text) = (2, "a b".to_owned());
+        let level = 2;
+        let text = "a b".to_owned();
         assert_eq!(
             read([23, 0, 2, 0, 0, 0, 10, 0], &body),
             Some(Message::Logged { level, text })

@@ -161,10 +161,8 @@ pub(crate) fn run(command: &mut Command) -> io::Result<()> {
     if output.status.success() {
         return Ok(());
     }
-    let (program, printed) = (
-        command.get_program().display(),
-        String::from_utf8_lossy(&output.stderr),
-    );
+    let program = command.get_program().display();
+    let printed = String::from_utf8_lossy(&output.stderr);
     Err(io::Error::other(format!(
         "`{program}` ended with {}: {printed}",
         output.status

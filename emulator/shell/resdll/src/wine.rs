@@ -105,7 +105,8 @@ impl Prefix {
     /// outside the prefix, and name it after the prefix's inode. The server must have ended.
     pub fn remove_socket(&self) {
         let Ok(it) = self.0.metadata() else { return };
-        let (user, server) = (it.uid(), format!("server-{:x}-{:x}", it.dev(), it.ino()));
+        let user = it.uid();
+        let server = format!("server-{:x}-{:x}", it.dev(), it.ino());
         let of_debian = Path::new("/run/user").join(format!("{user}/wine"));
         for folder in [of_debian, Path::new("/tmp").join(format!(".wine-{user}"))] {
             let _absent = fs::remove_dir_all(folder.join(&server));
@@ -127,7 +128,9 @@ impl Prefix {
 fn copy(from: &Path, to: &Path) -> io::Result<()> {
     for entry in fs::read_dir(from)? {
         let entry = entry?;
-        let (kind, from, to) = (entry.file_type()?, entry.path(), to.join(entry.file_name()));
+        let kind = entry.file_type()?;
+        let from = entry.path();
+        let to = to.join(entry.file_name());
         if kind.is_dir() {
             fs::create_dir(&to)?;
             copy(&from, &to)?;

@@ -143,7 +143,9 @@ impl Process {
         let stat = String::from_utf8_lossy(&stat);
         let (name, rest) = stat.split_once('(')?.1.rsplit_once(") ")?;
         let mut fields = rest.split(' ');
-        let (state, parent, threads) = (fields.next()?, fields.next()?, fields.nth(15)?);
+        let state = fields.next()?;
+        let parent = fields.next()?;
+        let threads = fields.nth(15)?;
         // Kernel threads, often most of the list, have no address space and so no environment.
         let has_memory = fields.nth(2)? != "0";
         if matches!(state, "Z" | "X") && matches!(threads, "0" | "1") {

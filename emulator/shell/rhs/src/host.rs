@@ -195,7 +195,8 @@ fn listen_to_lab(shared: &Arc<Shared>) -> io::Result<()> {
         return Ok(());
     };
     let mut lab = UnixStream::connect(path)?;
-    let (node, host) = (*node, *host);
+    let node = *node;
+    let host = *host;
     frames::write(&mut lab, &ToLab::Host { node, host })?;
     // Receive the active faults before accepting any call, or the first call would miss them.
     loop {

@@ -259,7 +259,8 @@ impl Instance {
         }
         if self.is_program()? {
             self.runs += 1;
-            let (run, told) = (self.runs, self.to_myself.clone());
+            let run = self.runs;
+            let told = self.to_myself.clone();
             let ended = move || {
                 // The receiver is gone when the host exits.
                 let _gone = told.send(Work::Ended(run));
@@ -318,7 +319,8 @@ impl Instance {
 
     /// Returns the command line of the resource's service, with the resource's start parameters.
     fn service_command(&self) -> Cow<'_, str> {
-        let (parameters, services) = (&self.spec.parameters, &self.shared.options.services);
+        let parameters = &self.spec.parameters;
+        let services = &self.shared.options.services;
         let command = parameters.service().and_then(|name| services.get(name));
         let command = command.map_or("", String::as_str);
         match parameters.runner() {
@@ -449,7 +451,8 @@ impl Instance {
     /// Reports that a network name has lost its registration.
     fn report_lost(&self) {
         if let Some(report) = self.spec.lost_registration() {
-            let (resource, report) = (self.resource, Box::new(report));
+            let resource = self.resource;
+            let report = Box::new(report);
             self.shared.report(&HostReport::Name { resource, report });
         }
     }

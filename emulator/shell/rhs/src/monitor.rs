@@ -49,10 +49,8 @@ pub(crate) fn prepare(dll: Dll<'_>, caches: Option<&Path>, launch: &mut Launch) 
         .collect();
     let width = resdll::inspect(&beside.join(dll.path)).map_err(io::Error::other)?;
     let tools = Tools::prepare(caches, width, |it| eprintln!("{it}"))?;
-    let (prefix, ours) = (
-        Prefix::of_node(&machine.directory),
-        std::env::current_exe()?,
-    );
+    let prefix = Prefix::of_node(&machine.directory);
+    let ours = std::env::current_exe()?;
     launch.environment.extend(prefix.environment());
     launch.argv = tools.monitor(&files?);
     prefix.start(&tools, None, |argv| {
@@ -93,7 +91,8 @@ impl Monitor {
         };
         let call = match entry {
             EntryPoint::Open(spec) => {
-                let (type_name, version) = (spec.parameters.type_name(), VERSION);
+                let type_name = spec.parameters.type_name();
+                let version = VERSION;
                 self.send(0, Call::Startup { type_name, version });
                 Call::Open(&spec.name)
             }

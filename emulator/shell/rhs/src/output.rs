@@ -24,10 +24,12 @@ pub struct Tail {
 impl Tail {
     /// Begins to read a stream, of which the last `bytes_max` bytes are kept.
     pub fn of(mut stream: impl Read + Send + 'static, bytes_max: usize) -> Self {
-        let (bytes, (reading, open)) = (Arc::<Mutex<Vec<u8>>>::default(), mpsc::channel());
+        let bytes = Arc::<Mutex<Vec<u8>>>::default();
+        let (reading, open) = mpsc::channel();
         let shared = Arc::clone(&bytes);
         thread::spawn(move || {
-            let (_reading, mut buffer) = (reading, vec![0; 1 << 16]);
+            let _reading = reading;
+            let mut buffer = vec![0; 1 << 16];
             while let Ok(length @ 1..) = stream.read(&mut buffer) {
                 let mut bytes = shared.lock();
                 bytes.extend(&buffer[..length]);

@@ -67,7 +67,8 @@ impl PlugIn {
         let (program, to, from) = Program::start_piped(&start, &launch, ended(run, told))?;
         let monitor = Arc::new(Monitor::new(to));
         *shared.monitor.lock() = Arc::downgrade(&monitor);
-        let (reader, told) = (Arc::clone(&monitor), told.clone());
+        let reader = Arc::clone(&monitor);
+        let told = told.clone();
         thread::spawn(move || {
             reader.read_messages(from, &shared, resource, |message| {
                 let _closed = told.send(Work::Heard(run, Ok(message)));

@@ -141,7 +141,8 @@ impl Program {
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .spawn()?;
-        let (to, from) = (child.stdin.take(), child.stdout.take());
+        let to = child.stdin.take();
+        let from = child.stdout.take();
         let program = Self::of(&start.mark, child, output, ended)?;
         match (to, from) {
             (Some(to), Some(from)) => Ok((program, to, from)),

@@ -149,7 +149,8 @@ mod tests {
         let registry = Registry::of(folder.path());
         let key = key(CheckpointKind::Registry, "HKLM/Software/Demo");
         let mut watched = Watched::default();
-        let (resource, data) = (ResourceId(1), Some(vec![1]));
+        let resource = ResourceId(1);
+        let data = Some(vec![1]);
         let checkpoint = Checkpoint {
             key: key.clone(),
             data,

@@ -177,7 +177,8 @@ impl Published {
             return;
         };
         if let ResourceParameters::FileShare { server, share, .. } = parameters {
-            let (server, share) = (server.clone(), share.clone());
+            let server = server.clone();
+            let share = share.clone();
             // If the service is gone, so is the share.
             let _gone = ask(at, &ToServer::Remove { server, share });
         }

@@ -111,7 +111,8 @@ mod tests {
         let hour = 3_600_000_000_000;
         let usual = Clock::since(monotonic_nanos().saturating_sub(hour));
         let fast = usual.at_speed(10);
-        let (one, other) = (usual.now(), fast.now());
+        let one = usual.now();
+        let other = fast.now();
         let ahead = other.mono.since(one.mono);
         assert!(ahead >= Duration::from_secs(9 * usual.real_nanos() / 1_000_000_001));
         let wall = Duration::from_millis(other.wall.0 - one.wall.0);

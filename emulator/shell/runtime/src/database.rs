@@ -52,7 +52,9 @@ impl Database {
     /// When more operations wait than the transaction log may have under way.
     pub(crate) fn submit(&mut self, io: IoId, request: DiskRequest) {
         let name = request.file();
-        let (folder, inbox, failing) = (&self.folder, &self.inbox, &self.failing);
+        let folder = &self.folder;
+        let inbox = &self.inbox;
+        let failing = &self.failing;
         let queue = self.files.entry(name).or_insert_with(|| {
             let path = folder.join(name.label());
             serve(path, inbox.clone(), Arc::clone(failing))

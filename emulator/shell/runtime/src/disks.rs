@@ -72,7 +72,8 @@ impl Disks {
     pub(crate) fn set_conditions(&mut self, conditions: Vec<(DiskId, DiskCondition)>) {
         let mut known = self.ways.0.lock();
         known.conditions.clear();
-        let (mut stuck, mut held) = (BTreeSet::new(), BTreeSet::new());
+        let mut stuck = BTreeSet::new();
+        let mut held = BTreeSet::new();
         for (disk, condition) in conditions {
             match condition {
                 DiskCondition::Through(address) => known.use_portal(disk, address.into()),
@@ -125,7 +126,8 @@ impl Ways {
         disk: DiskId,
         command: Option<Command>,
     ) -> impl Future<Output = Outcome> + Send + 'static {
-        let (ways, mut held) = (self.clone(), self.0.lock().held.subscribe());
+        let ways = self.clone();
+        let mut held = self.0.lock().held.subscribe();
         let was_held = held.borrow().contains(&disk);
         let sent = self.send(disk, command);
         async move {
@@ -159,9 +161,11 @@ impl Ways {
     /// Returns a function that executes the commands of a volume that has no lease. After a hold
     /// they go on only if this node still has the reservation; otherwise all of them fail.
     pub(crate) fn for_owner(&self, disk: DiskId) -> Execute {
-        let (ways, is_lost) = (self.clone(), Arc::new(AtomicBool::new(false)));
+        let ways = self.clone();
+        let is_lost = Arc::new(AtomicBool::new(false));
         Arc::new(move |command| {
-            let (ways, is_lost) = (ways.clone(), is_lost.clone());
+            let ways = ways.clone();
+            let is_lost = is_lost.clone();
             Box::pin(async move {
                 while !is_lost.load(Ordering::Relaxed) {
                     match ways.execute(disk, Some(command.clone())).await {
@@ -196,7 +200,8 @@ impl Ways {
         disk: DiskId,
         command: Option<Command>,
     ) -> impl Future<Output = Outcome> + Send + 'static {
-        let (ways, mut route) = (self.clone(), self.0.lock().route(disk));
+        let ways = self.clone();
+        let mut route = self.0.lock().route(disk);
         let moves_data = matches!(
             command,
             Some(Command::Read { .. } | Command::Write { .. } | Command::SynchronizeCache)

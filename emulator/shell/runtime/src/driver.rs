@@ -272,7 +272,8 @@ impl Driver {
         if to == self.me {
             self.mounts.receive(message);
         } else if let Some(network) = self.node.best_route(to) {
-            let (to, bytes) = (NodeSet::one(to), message.datagram());
+            let to = NodeSet::one(to);
+            let bytes = message.datagram();
             self.fabric.send(ToFabric::Send { network, to, bytes });
         }
     }

@@ -84,7 +84,8 @@ impl Hosts {
         let (kill, killed) = oneshot::channel();
         let kill = Some(kill);
         self.hosts.insert(host, Host { commands, kill });
-        let (starter, inbox) = (self.starter.clone(), self.inbox.clone());
+        let starter = self.starter.clone();
+        let inbox = self.inbox.clone();
         tokio::spawn(async move {
             if let Err(error) = run_host(&starter, host, queue, killed, &inbox).await {
                 tracing::error!("resource host {host} cannot be started: {error}");

@@ -258,8 +258,9 @@ impl Service {
         let Some((_, domain)) = account.creating_dc.split_once('.') else {
             return;
         };
-        let (clients, server, domain) =
-            (self.clients.clone(), server.to_owned(), domain.to_owned());
+        let clients = self.clients.clone();
+        let server = server.to_owned();
+        let domain = domain.to_owned();
         let work = move || clients.set_password(&server, &domain, &account.password);
         // Waiting for the task fails only when the service ends.
         let _ended = tokio::task::spawn_blocking(work).await;

@@ -59,7 +59,8 @@ pub async fn write_each<T, F: AsRef<[u8]>>(
     mut outgoing: mpsc::Receiver<T>,
     frame: impl Fn(T) -> F,
 ) -> io::Result<()> {
-    let (mut waiting, mut bytes) = (Vec::new(), Vec::new());
+    let mut waiting = Vec::new();
+    let mut bytes = Vec::new();
     while outgoing.recv_many(&mut waiting, BURST_MAX).await > 0 {
         bytes.clear();
         for value in waiting.drain(..) {

@@ -211,10 +211,8 @@ impl ShareBackend for AccessChecked {
 
     async fn rename(&self, from: &SmbPath, to: &SmbPath, replace_if_exists: bool) -> SmbResult<()> {
         let _changing = self.rights.changing.lock().await;
-        let (from, there) = (
-            &self.rights.spelled(from).await,
-            &self.rights.spelled(to).await,
-        );
+        let from = &self.rights.spelled(from).await;
+        let there = &self.rights.spelled(to).await;
         let (Some(folder), Some(name)) = (there.parent(), to.file_name()) else {
             return Err(SmbError::AccessDenied);
         };

@@ -108,7 +108,8 @@ impl Cache {
     /// Writes at a byte offset within the partition; returns how many bytes were written.
     pub(crate) fn write(&mut self, at: u64, from: &[u8]) -> io::Result<usize> {
         self.make_room();
-        let ((block, within), size) = (self.locate(at), self.block_bytes);
+        let (block, within) = self.locate(at);
+        let size = self.block_bytes;
         let (count, blocks) = if within % size == 0 && from.len() >= size {
             let blocks = ((from.len() / size) as u64).min(CHUNK_BLOCKS - block % CHUNK_BLOCKS);
             (usize::try_from(blocks).unwrap_or_default() * size, blocks)
@@ -177,7 +178,8 @@ impl Cache {
             false => 1,
         };
         let end = (first / CHUNK_BLOCKS + chunks.clamp(1, AHEAD_MAX)) * CHUNK_BLOCKS;
-        let (blocks, size) = (first..end.min(self.blocks()), self.block_bytes);
+        let blocks = first..end.min(self.blocks());
+        let size = self.block_bytes;
         if blocks.is_empty() {
             return Err(ErrorKind::UnexpectedEof.into());
         }
@@ -274,7 +276,8 @@ mod tests {
             Ok(())
         }
         fn write(&mut self, lba: u64, from: &[u8]) -> io::Result<()> {
-            let (at, mut disk) = (usize::try_from(lba).unwrap() * 512, self.0.lock());
+            let at = usize::try_from(lba).unwrap() * 512;
+            let mut disk = self.0.lock();
             disk.0[at..][..from.len()].copy_from_slice(from);
             disk.1.push(lba);
             Ok(())
@@ -310,7 +313,8 @@ mod tests {
 
     #[test]
     fn any_reads_and_writes_agree_with_a_plain_array() {
-        let ((mut cache, disk), mut random) = (cache(), base::Rng::new(1, 1));
+        let (mut cache, disk) = cache();
+        let mut random = base::Rng::new(1, 1);
         let mut expected = vec![7; 990 * 512];
         let mut below = |end: usize| usize::try_from(random.below(end as u64)).unwrap();
         for round in 0..600_usize {

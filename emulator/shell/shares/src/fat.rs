@@ -131,8 +131,10 @@ impl ShareBackend for Fat {
     }
 
     async fn rename(&self, from: &SmbPath, to: &SmbPath, replace_if_exists: bool) -> SmbResult<()> {
-        let (from, to) = (self.place(from)?, self.place(to)?);
-        let (source, target) = (from.clone(), to.clone());
+        let from = self.place(from)?;
+        let to = self.place(to)?;
+        let source = from.clone();
+        let target = to.clone();
         let rename = move |it: &Mounted<'_>| {
             it.rename(&source, &target, replace_if_exists)?;
             it.sync()
@@ -203,7 +205,8 @@ impl Handle for FatHandle {
     }
 
     async fn set_times(&self, times: FileTimes) -> SmbResult<()> {
-        let (created, written) = (times.creation_time, times.last_write_time);
+        let created = times.creation_time;
+        let written = times.last_write_time;
         if times.last_access_time.is_some() && created.or(written).is_none() {
             return Err(SmbError::NotSupported);
         }

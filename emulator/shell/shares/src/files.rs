@@ -341,7 +341,9 @@ impl<'a> Mounted<'a> {
         let end = self.cache.borrow().read_end();
         let boot = boot_sector(&self.cache)?;
         let short = |at: usize| u64::from(u16::from_le_bytes([boot[at], boot[at + 1]]));
-        let (sector_bytes, reserved, tables) = (short(11), short(14), u64::from(boot[16]));
+        let sector_bytes = short(11);
+        let reserved = short(14);
+        let tables = u64::from(boot[16]);
         let first_cluster = (reserved + tables * (short(38) << 16 | short(36))) * sector_bytes;
         let used = end.saturating_sub(first_cluster);
         let rest = used.next_multiple_of(self.files.cluster_size().into()) - used;

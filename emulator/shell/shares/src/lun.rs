@@ -108,7 +108,8 @@ impl Lun {
 
     /// Returns the commands that write a run of blocks.
     fn writes(&self, lba: u64, from: &[u8], fua: bool) -> impl Iterator<Item = Command> {
-        let (size, most) = (self.capacity.block_bytes as usize, self.most_blocks());
+        let size = self.capacity.block_bytes as usize;
+        let most = self.most_blocks();
         let pieces = (lba..).step_by(most).zip(from.chunks(most * size));
         pieces.map(move |(lba, piece)| Command::Write {
             lba,

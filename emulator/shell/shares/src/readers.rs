@@ -70,7 +70,8 @@ impl Readers {
 
     /// Gives the lists at and below `from` also to the same places below `to`.
     pub(crate) fn copy(&mut self, from: &SmbPath, to: &SmbPath) {
-        let (from, to) = (key(from), key(to));
+        let from = key(from);
+        let to = key(to);
         let copy = |(at, users): (&String, &BTreeSet<String>)| {
             Some((format!("{to}{}", below(at, &from)?), users.clone()))
         };
@@ -97,7 +98,8 @@ impl Readers {
             intent: OpenIntent::OverwriteOrCreate,
             ..OpenOptions::default()
         };
-        let (new, text) = (SmbPath::root().join(NEW_FILE)?, self.text().into_bytes());
+        let new = SmbPath::root().join(NEW_FILE)?;
+        let text = self.text().into_bytes();
         let length = u32::try_from(text.len())
             .ok()
             .filter(|it| *it <= FILE_BYTES_MAX);

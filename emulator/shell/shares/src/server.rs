@@ -241,7 +241,8 @@ impl Shares {
         if known.shares.len() >= SHARES_MAX {
             return Err(ShareError::Full(known.shares.len()));
         }
-        let (flags, asker) = (spec.flags, known.listener.asker.clone());
+        let flags = spec.flags;
+        let asker = known.listener.asker.clone();
         let failed = |why: String| ShareError::Contents(spec.name.clone(), why);
         let (contents, unmounted) = match spec.contents {
             Contents::Folder(folder) => {
@@ -344,7 +345,8 @@ impl Shares {
     pub async fn list(&self) -> Vec<ListedShare> {
         let servers = self.servers.lock().await;
         let of_server = |server: &VirtualServer| {
-            let (name, at) = (server.name.clone(), server.listener.at);
+            let name = server.name.clone();
+            let at = server.listener.at;
             let listed = move |share: &Online| ListedShare {
                 server: name.clone(),
                 at,

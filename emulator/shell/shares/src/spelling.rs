@@ -18,7 +18,8 @@ pub(crate) async fn spelled(root: &Path, path: &SmbPath) -> SmbPath {
     if fs::symlink_metadata(place).is_ok() {
         return path.clone();
     }
-    let (root, written) = (root.to_owned(), path.clone());
+    let root = root.to_owned();
+    let written = path.clone();
     let found = run_blocking(move || walk(root, &written)).await;
     found.unwrap_or_else(|| path.clone())
 }

@@ -124,7 +124,8 @@ async fn files_are_found_while_others_come_and_go_in_their_folder() {
         let width = 3 + usize::try_from(number % 3).unwrap() * 13;
         format!("d\\{number:0width$}")
     };
-    let (mut random, mut expected) = (base::Rng::new(1, 1), std::collections::BTreeMap::new());
+    let mut random = base::Rng::new(1, 1);
+    let mut expected = std::collections::BTreeMap::new();
     for round in 0..600_u64 {
         let number = random.below(80);
         if random.below(4) == 0 {
@@ -193,7 +194,8 @@ async fn a_volume_says_what_is_wrong_in_the_protocols_terms() {
     share.open(&path("folder"), create).await.unwrap();
     put(&share, "folder\\inside", b"2").await;
     let open = async |name: &str, options| share.open(&path(name), options).await.err();
-    let (read, new) = (OpenOptions::default(), options(OpenIntent::Create, false));
+    let read = OpenOptions::default();
+    let new = options(OpenIntent::Create, false);
     assert!(matches!(open("none", read).await, Some(SmbError::NotFound)));
     assert!(matches!(
         open("none\\a", read).await,

@@ -153,7 +153,8 @@ fn serve(
 /// Runs jobs until they end, or one leaves the library outdated.
 fn work(volume: &Mounted<'_>, jobs: impl Iterator<Item = Job>) -> Library {
     volume.drop_cache();
-    let (mut emptied, mut used) = (Instant::now(), Instant::now());
+    let mut emptied = Instant::now();
+    let mut used = Instant::now();
     for job in jobs {
         if used.elapsed() >= CACHE_IDLE || emptied.elapsed() >= CACHE_AGE {
             volume.drop_cache();
@@ -174,7 +175,8 @@ fn open(mut disk: Box<dyn BlockDisk>) -> Result<(Files, SharedCache, bool), Moun
     let mut table = vec![0; size];
     disk.read(0, &mut table)?;
     let partition = ::volume::partition(&table).ok_or(MountError::NoVolume)?;
-    let (start, blocks) = (u64::from(partition.lba), u64::from(partition.blocks));
+    let start = u64::from(partition.lba);
+    let blocks = u64::from(partition.blocks);
     if start + blocks > disk.blocks() {
         return Err(MountError::NoVolume);
     }

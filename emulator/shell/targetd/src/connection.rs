@@ -134,7 +134,8 @@ impl ServedConnection<'_> {
                 if core.generation != self.generation {
                     return Err(Ended::Restarted);
                 }
-                let (target, vault) = (&mut core.target, &mut core.vault);
+                let target = &mut core.target;
+                let vault = &mut core.vault;
                 let received = self.connection.receive(target, vault, input.filled());
                 self.shared.report_holders(core, false);
                 received

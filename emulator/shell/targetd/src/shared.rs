@@ -143,7 +143,8 @@ impl Shared {
     pub(crate) fn report_holders(&self, core: &mut Core, by_fault: bool) {
         for (lun, holder) in core.target.holders() {
             if core.reported.get(&lun).map(Option::as_deref) != Some(holder) {
-                let (Lun(number), holder) = (lun, holder.map(str::to_owned));
+                let Lun(number) = lun;
+                let holder = holder.map(str::to_owned);
                 core.reported.insert(lun, holder.clone());
                 self.report(&Event::Reserved {
                     lun: number,

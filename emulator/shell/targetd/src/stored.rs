@@ -81,7 +81,8 @@ pub(crate) fn verify(options: &Options, is_of_a_target: bool) -> Result<(), Star
     seal::verify(&options.state.join(identity::FILE)).map_err(StartError::Damaged)?;
     let listed = served::read(&options.state).map_err(StartError::Damaged)?;
     for unit in &options.units {
-        let (lun, record) = (unit.lun.0, FileVault::new(&options.state).path(unit.lun));
+        let lun = unit.lun.0;
+        let record = FileVault::new(&options.state).path(unit.lun);
         seal::verify(&record).map_err(|damage| StartError::LostReservations { lun, damage })?;
         let had_image = match &listed {
             Some(listed) => listed.contains(&Served::Image(lun)),

@@ -93,7 +93,8 @@ impl fmt::Display for Accepted {
             .roles
             .iter()
             .filter(|it| !self.stale_roles.contains(it));
-        let (roles, reason) = (some_of(&Vec::from_iter(roles.cloned())), &self.reason);
+        let roles = some_of(&Vec::from_iter(roles.cloned()));
+        let reason = &self.reason;
         match &self.cause {
             None => write!(f, "{roles} is left out ({reason})"),
             Some(cause) if roles.is_empty() => write!(f, "{cause} ({reason})"),
@@ -109,7 +110,8 @@ fn is_same_cause(typed: &str, cause: &str) -> bool {
         let words = Vec::from_iter(it.trim_end_matches('.').split_whitespace());
         words.join(" ").to_lowercase()
     };
-    let (typed, cause) = (plain(typed), plain(cause));
+    let typed = plain(typed);
+    let cause = plain(cause);
     typed == cause
         || typed
             .split_once(": ")

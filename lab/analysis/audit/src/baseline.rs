@@ -166,7 +166,8 @@ impl Baseline {
         // each clone need not load the file again.
         let _read = session.parse_action("do: heal");
         let snapshot = describe(session.clone());
-        let (plan, model) = (&session.world().plan, subject.model());
+        let plan = &session.world().plan;
+        let model = subject.model();
         Ok(Self {
             zones: snapshot
                 .as_ref()
@@ -212,7 +213,8 @@ impl Baseline {
                 .map(|it| self.zones.find(it, subject, snapshot))
                 .transpose()
         };
-        let (witness, array) = (find(&options.witness_at)?, find(&options.array_at)?);
+        let witness = find(&options.witness_at)?;
+        let array = find(&options.array_at)?;
         if witness.is_some() && snapshot.witness().is_some_and(|it| it.disk.is_some()) {
             return Err(Error::Usage(
                 "the witness is a disk; `--array-at` says where it is".to_owned(),
@@ -339,7 +341,8 @@ fn roles(
     snapshot: Option<&Snapshot>,
 ) -> BTreeMap<GroupId, Role> {
     let networks = snapshot.map(networks_by_role).unwrap_or_default();
-    let (model, observer) = (&session.world().plan.model, session.observer());
+    let model = &session.world().plan.model;
+    let observer = session.observer();
     let machines = &session.world().plan.products.machines;
     let role = |(id, settings): (&GroupId, &top::rcm::model::GroupSettings)| {
         let state = observer

@@ -124,7 +124,8 @@ pub(crate) struct Failure {
 
 impl Part {
     fn new(kind: FailureKind, nodes: &[String], object: &str) -> Self {
-        let (nodes, object) = (nodes.to_vec(), object.to_owned());
+        let nodes = nodes.to_vec();
+        let object = object.to_owned();
         Self {
             kind,
             nodes,
@@ -146,10 +147,8 @@ impl Part {
     fn words(&self, subject: Option<&Subject>) -> String {
         let name = |it: &str| subject.map_or(it, |subject| subject.name(it)).to_owned();
         let listed = subject.and_then(Subject::listed);
-        let (node, object) = (
-            self.node().map(|it| name(it)).unwrap_or_default(),
-            name(&self.object),
-        );
+        let node = self.node().map(|it| name(it)).unwrap_or_default();
+        let object = name(&self.object);
         let zone = if self.is_rack { "rack" } else { "site" };
         match self.kind {
             FailureKind::Site => format!("{zone} {object} fails"),

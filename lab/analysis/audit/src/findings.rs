@@ -141,7 +141,8 @@ impl Diagnosis {
 
     /// Attributes to `remedies` the harm that no longer occurs with them; false if none.
     fn credit(&mut self, at: usize, remedies: &[&Remedy], outcome: &Outcome) -> bool {
-        let (open, left) = (&mut self.open[at], Open::of(outcome));
+        let open = &mut self.open[at];
+        let left = Open::of(outcome);
         let roles: Vec<GroupId> = open.roles.difference(&left.roles).copied().collect();
         if left.stops || outcome.violation.is_some() || (roles.is_empty() && !open.stops) {
             return false;
@@ -167,7 +168,8 @@ impl Diagnosis {
     }
 
     fn explain_unavoidable(&mut self, at: usize, harm: &Harm<'_>) {
-        let (open, damages) = (&mut self.open[at], &mut self.damages[at]);
+        let open = &mut self.open[at];
+        let damages = &mut self.damages[at];
         // If the stop of the cluster may be avoidable, leave both the stop and the harm to the
         // roles to the search for remedies.
         let stop = harm.unavoidable_stop().filter(|_| open.stops);
@@ -186,7 +188,8 @@ impl Diagnosis {
     }
 
     fn explain_rest(&mut self, at: usize, harm: &Harm<'_>) {
-        let (open, damages) = (&self.open[at], &mut self.damages[at]);
+        let open = &self.open[at];
+        let damages = &mut self.damages[at];
         let stop = open.stops.then(|| harm.why_it_stops());
         let violation = harm.outcome.violation.as_deref();
         for cause in stop.into_iter().chain(violation.map(Cause::without_advice)) {

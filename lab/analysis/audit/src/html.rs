@@ -167,10 +167,8 @@ impl Report {
     }
 
     fn matrix(&self, link: &dyn Fn(usize) -> Option<String>) -> String {
-        let (room, mut roles) = (
-            CELLS_MAX / self.failures.len().max(1),
-            self.roles.iter().collect::<Vec<_>>(),
-        );
+        let room = CELLS_MAX / self.failures.len().max(1);
+        let mut roles = self.roles.iter().collect::<Vec<_>>();
         roles.sort_by_key(|role| {
             self.roles.len() > room && self.findings.iter().all(|it| !it.roles.contains(*role))
         });

@@ -64,7 +64,8 @@ impl StoragePause {
 impl fmt::Display for StoragePause {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let array = self.array.as_deref().unwrap_or("the array");
-        let (seconds, timer) = (self.seconds, self.timer);
+        let seconds = self.seconds;
+        let timer = self.timer;
         write!(
             f,
             "The cluster survives a pause of {array} of less than {seconds} s ({timer}"

@@ -44,10 +44,8 @@ impl Picture {
         else {
             return Self::default();
         };
-        let (real, played) = (
-            |name: &String| subject.name(name).to_owned(),
-            baseline.snapshot.as_ref(),
-        );
+        let real = |name: &String| subject.name(name).to_owned();
+        let played = baseline.snapshot.as_ref();
         let node = |node: &admin_api::snapshot::NodeInfo| {
             let site = baseline
                 .zones
@@ -90,8 +88,10 @@ impl Picture {
     }
 
     fn draw_node(&self, f: &mut Formatter<'_>, at: usize, bottom: usize) -> fmt::Result {
-        let (node, left) = (&self.nodes[at], at * COLUMN + 4);
-        let (middle, tone) = (left + 85, if node.is_member { "node" } else { "absent" });
+        let node = &self.nodes[at];
+        let left = at * COLUMN + 4;
+        let middle = left + 85;
+        let tone = if node.is_member { "node" } else { "absent" };
         write!(
             f,
             "<rect class='{tone}' x='{left}' y='22' width='170' height='{}' rx='6'/>",
@@ -117,7 +117,8 @@ impl Picture {
             .zip(&self.networks)
             .filter(|(_, name)| node.networks.contains(name));
         for (row, _) in attached {
-            let (x, y) = (left + 16 + row * 8, bottom + (row + 1) * (LINE + 6));
+            let x = left + 16 + row * 8;
+            let y = bottom + (row + 1) * (LINE + 6);
             write!(
                 f,
                 "<path class='wire' d='M{x} {bottom}V{y}'/><circle cx='{x}' cy='{y}' r='3'/>"
@@ -137,10 +138,8 @@ impl Display for Picture {
             .unwrap_or(0);
         let bottom = 34 + (2 + most.min(ROLES_SHOWN + 1)) * LINE;
         let right = self.nodes.len() * COLUMN;
-        let (width, height) = (
-            right + COLUMN,
-            bottom + (self.networks.len() + 1) * (LINE + 6),
-        );
+        let width = right + COLUMN;
+        let height = bottom + (self.networks.len() + 1) * (LINE + 6);
         write!(
             f,
             "<figure class=cluster><svg role=img aria-label='The nodes with their roles and \

@@ -203,12 +203,14 @@ pub(crate) struct Case<'a> {
 
 impl Report {
     pub(crate) fn begin(subject: &Subject, baseline: &Baseline, accepted: Vec<Accepted>) -> Self {
-        let (model, simulated) = (subject.model(), baseline.snapshot.as_ref());
+        let model = subject.model();
+        let simulated = baseline.snapshot.as_ref();
         let compared = simulated.map_or_else(
             || vec!["the cluster has no quorum in the lab".to_owned()],
             |it| model.map(|model| model.differences(it)).unwrap_or_default(),
         );
-        let (notes, of_lab) = (notes(subject), simulated.filter(|_| model.is_none()));
+        let notes = notes(subject);
+        let of_lab = simulated.filter(|_| model.is_none());
         let broken = of_lab.map_or_else(|| subject.defects().to_vec(), admin_api::defects);
         let is_caveat = |note: &&Note| model.is_some_and(|it| it.notes.is_caveat(note));
         Self {
@@ -426,10 +428,8 @@ fn not_running<'a>(
     subject: &'a Subject,
     baseline: &'a Baseline,
 ) -> impl Iterator<Item = String> + 'a {
-    let (is_lab, running): (_, BTreeSet<&String>) = (
-        subject.model().is_none(),
-        baseline.roles.values().map(|it| &it.name).collect(),
-    );
+    let is_lab = subject.model().is_none();
+    let running: BTreeSet<&String> = baseline.roles.values().map(|it| &it.name).collect();
     let starts = |it: &&lab_file::model::Group| {
         let is_held = it.priority == lab_file::model::Priority::NoAutoStart
             || it.cold_start != lab_file::model::ColdStart::Always;

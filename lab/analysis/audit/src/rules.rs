@@ -25,7 +25,8 @@ impl Audit {
                 tight.entry(played.kind).or_default().extend(rules);
             }
         }
-        let (mut counted, mut others) = (Vec::new(), Vec::new());
+        let mut counted = Vec::new();
+        let mut others = Vec::new();
         for (kind, rules) in tight {
             match self.report.fail_on.contains(&kind) {
                 true => counted.push((kind, rules)),

@@ -82,7 +82,8 @@ impl Report {
 
     /// Returns whether the user has accepted a setting for all that it concerns.
     fn is_accepted(&self, shown: &Shown) -> bool {
-        let (mut is_of_cluster, mut roles) = (shown.roles.is_empty(), shown.roles.clone());
+        let mut is_of_cluster = shown.roles.is_empty();
+        let mut roles = shown.roles.clone();
         for mut entry in self.accepted.iter().cloned() {
             entry.take(shown.cause, &mut is_of_cluster, &mut roles);
         }

@@ -235,7 +235,8 @@ impl Subject {
         lab: &'s Snapshot,
         real: &str,
     ) -> impl Iterator<Item = &'s ResourceInfo> {
-        let (all, real) = (lab.resources.iter(), real.to_lowercase());
+        let all = lab.resources.iter();
+        let real = real.to_lowercase();
         all.filter(move |it| self.resource_name(it).to_lowercase() == real)
     }
 

@@ -44,15 +44,15 @@ pub(crate) struct Symmetry {
 impl Symmetry {
     /// Classifies the nodes and roles of a cluster. With `is_off`, no two count as equal.
     pub(crate) fn of(baseline: &Baseline, is_off: bool) -> Self {
-        let (mut symmetry, mut signatures) = (Self::default(), BTreeMap::new());
+        let mut symmetry = Self::default();
+        let mut signatures = BTreeMap::new();
         let Some(snapshot) = &baseline.snapshot else {
             return symmetry;
         };
-        let (mut owned, named) = (
-            groups_by_owner(baseline, snapshot),
-            named_nodes(baseline, snapshot),
-        );
-        let (mut by_shape, mut by_likeness) = (BTreeMap::new(), BTreeMap::new());
+        let mut owned = groups_by_owner(baseline, snapshot);
+        let named = named_nodes(baseline, snapshot);
+        let mut by_shape = BTreeMap::new();
+        let mut by_likeness = BTreeMap::new();
         let is_large = baseline.roles.len() > ALL_FAILED_MAX;
         for node in &snapshot.nodes {
             let owned = owned.remove(&node.name).unwrap_or_default();
@@ -87,10 +87,12 @@ impl Symmetry {
     /// Groups failures into equivalence classes. Returns one representative of each class, and for
     /// each given failure the index of its representative.
     pub(crate) fn classify<'a>(&self, all: &'a [Failure]) -> (Vec<&'a Failure>, Vec<usize>) {
-        let (mut distinct, mut known) = (Vec::new(), BTreeMap::new());
+        let mut distinct = Vec::new();
+        let mut known = BTreeMap::new();
         let mut class = |failure: &'a Failure| {
             let parts = failure.parts.iter().map(|it| {
-                let (role, owner) = (self.role(it), it.nodes.first());
+                let role = self.role(it);
+                let owner = it.nodes.first();
                 let node = it.node().or(owner.filter(|_| role.is_some()));
                 (
                     it.kind,
@@ -243,14 +245,16 @@ struct Destinations<'a> {
 
 impl<'a> Destinations<'a> {
     fn of(baseline: &Baseline, snapshot: &'a Snapshot, world: &'a World) -> Self {
-        let (mut numbers, mut kinds) = (BTreeMap::new(), BTreeMap::new());
+        let mut numbers = BTreeMap::new();
+        let mut kinds = BTreeMap::new();
         for node in &snapshot.nodes {
             let lacks_paths = baseline.pathless.contains(&node.name).then_some(node.id);
             let key = (signature(node, baseline, snapshot), lacks_paths);
             let next = numbers.len();
             kinds.insert(&node.name, *numbers.entry(key).or_insert(next));
         }
-        let (observer, mut members) = (Observer::of(world), BTreeMap::new());
+        let observer = Observer::of(world);
+        let mut members = BTreeMap::new();
         for (id, settings) in &world.plan.model.groups {
             for class in &settings.anti_affinity {
                 let owner = observer.group(*id).owner();
@@ -294,7 +298,8 @@ impl<'a> Destinations<'a> {
 /// Returns the groups of each node, sorted by shape.
 fn groups_by_owner(baseline: &Baseline, snapshot: &Snapshot) -> BTreeMap<String, Vec<Owned>> {
     let session = baseline.session();
-    let (plan, observer) = (&session.world().plan, session.observer());
+    let plan = &session.world().plan;
+    let observer = session.observer();
     let listed: BTreeMap<&String, _> = snapshot
         .groups
         .iter()

@@ -256,10 +256,8 @@ impl Report {
 /// execute them.
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (roles, failures) = (
-            counted(self.roles.len(), "running role"),
-            counted(self.failures.len(), "failure"),
-        );
+        let roles = counted(self.roles.len(), "running role");
+        let failures = counted(self.failures.len(), "failure");
         let mut text = format!(
             "{} (release {}, {roles}, {failures} simulated)\n{}\n",
             one_line(&self.cluster),

@@ -13,7 +13,8 @@ pub fn in_parallel<T: Sync, R: Send, Error: Send>(
     (what, progress): (&str, Progress<'_>),
     run: impl Fn(&T) -> Result<R, Error> + Sync,
 ) -> Result<Vec<R>, Error> {
-    let (begun, ended) = (AtomicUsize::new(0), AtomicUsize::new(0));
+    let begun = AtomicUsize::new(0);
+    let ended = AtomicUsize::new(0);
     let next = || {
         let at = begun.fetch_add(1, Ordering::Relaxed);
         let result = run(jobs.get(at)?);

@@ -258,7 +258,8 @@ impl Model {
     }
 
     fn compare(&self, simulated: &Snapshot) -> Vec<Difference> {
-        let (listed, mut all) = (&self.snapshot, Differences::default());
+        let listed = &self.snapshot;
+        let mut all = Differences::default();
         all.check(
             ("the cluster", "the release"),
             self.generation.label(),

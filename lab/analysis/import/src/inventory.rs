@@ -130,7 +130,8 @@ pub(crate) struct Inventory {
 
 impl Inventory {
     pub(crate) fn of(listings: Vec<Listing>, notes: &mut Notes) -> Result<Self, Problem> {
-        let (mut inventory, kinds) = (Self::default(), kinds(&listings));
+        let mut inventory = Self::default();
+        let kinds = kinds(&listings);
         let first = listings
             .iter()
             .find_map(|it| Some(it.records.first()?.place.file.to_string()));
@@ -207,10 +208,8 @@ impl Inventory {
         {
             let [section, object, message] =
                 ["Section", "Object", "Message"].map(|it| error.get(it).unwrap_or_default());
-            let (kind, text) = (
-                Kind::named(section),
-                format!("the collector did not get {section}: {message}"),
-            );
+            let kind = Kind::named(section);
+            let text = format!("the collector did not get {section}: {message}");
             notes.omit(&text, object);
             kind.into_iter().for_each(|it| self.coverage.fail(it));
             fatal = fatal.or(kind.is_some_and(|it| NEEDED.contains(&it)).then_some(text));
@@ -316,7 +315,8 @@ fn settings_differ(name: &str, one: &Value, other: &Value) -> bool {
 
 fn merge(known: &mut Record, record: Record) -> Result<(), Problem> {
     for (name, value) in record.fields {
-        let (old, new) = (known.get(&name), value.to_string());
+        let old = known.get(&name);
+        let new = value.to_string();
         let is_decisive = DECISIVE.contains(&name.as_str())
             || known
                 .field(&name)

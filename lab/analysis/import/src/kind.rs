@@ -244,7 +244,8 @@ fn label_for(labels: Labels, text: &str) -> Option<&'static str> {
 /// Removes each `@{…}` from a command line. The semicolons and cmdlets of a calculated column start
 /// no statement. One that is not closed stays, since it may hide any.
 fn without_hash_tables(line: &str) -> String {
-    let (mut kept, mut rest) = (String::new(), line);
+    let mut kept = String::new();
+    let mut rest = line;
     while let Some((before, table)) = rest.split_once("@{") {
         let mut depth = 1_usize;
         let is_end = |letter| {

@@ -97,7 +97,8 @@ impl Listed {
 /// A file cannot be read, is ambiguous or contradicts another, a necessary listing is missing, or a
 /// limit is exceeded.
 pub fn read(inputs: &[Input]) -> Result<Listed, Problem> {
-    let (mut files, mut size) = (Vec::<Cow<'_, Input>>::new(), 0);
+    let mut files = Vec::<Cow<'_, Input>>::new();
+    let mut size = 0;
     for input in inputs {
         let known = files.len();
         match unzip(&input.name, Cursor::new(&input.bytes))? {
@@ -125,7 +126,9 @@ pub fn read(inputs: &[Input]) -> Result<Listed, Problem> {
 /// # Errors
 /// Those of [`read()`].
 pub fn combine(files: impl ExactSizeIterator<Item = ParsedFile>) -> Result<Listed, Problem> {
-    let (mut listings, mut foreign, mut notes) = (Vec::new(), None, Notes::default());
+    let mut listings = Vec::new();
+    let mut foreign = None;
+    let mut notes = Notes::default();
     let is_single = files.len() == 1;
     for file in files {
         notes.merge(file.notes);

@@ -50,7 +50,8 @@ struct NodePart {
 /// A part does not have the form that the collector writes.
 pub fn merge(cluster: &str, nodes: &[String]) -> serde_json::Result<String> {
     let mut whole: Map<String, Value> = serde_json::from_str(cluster)?;
-    let (mut done, mut rows) = (HashSet::new(), Vec::new());
+    let mut done = HashSet::new();
+    let mut rows = Vec::new();
     for node in nodes {
         let part: NodePart = serde_json::from_str(node)?;
         // The user may have named one node twice, so skip a part that repeats an earlier one.

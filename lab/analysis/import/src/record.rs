@@ -214,7 +214,8 @@ pub(crate) fn is_lossy(text: &str) -> bool {
 
 /// Returns whether two names may be equal, given that either may be truncated.
 pub(crate) fn may_be_same(one: &str, other: &str) -> bool {
-    let (one, other) = (one.to_lowercase(), other.to_lowercase());
+    let one = one.to_lowercase();
+    let other = other.to_lowercase();
     let begins = |whole: &str, part: &str| cut(part).is_some_and(|it| whole.starts_with(it));
     one == other || begins(&one, &other) || begins(&other, &one)
 }
@@ -228,7 +229,8 @@ pub(crate) struct Lines<'a> {
 
 impl<'a> Lines<'a> {
     pub(crate) fn new(text: &'a str, first: &Place) -> Self {
-        let (text, place) = (text.as_bytes(), first.clone());
+        let text = text.as_bytes();
+        let place = first.clone();
         Self {
             text,
             offset: 0,

@@ -42,7 +42,8 @@ impl StorageTimers {
             .iter()
             .filter_map(|it| seconds(it, request, notes))
             .collect();
-        let (path, shortest) = (paths.iter().min(), requests.iter().min());
+        let path = paths.iter().min();
+        let shortest = requests.iter().min();
         if path != paths.iter().max() || shortest != requests.iter().max() {
             notes.omit(
                 "the nodes' storage timers differ; the shortest count for all",
@@ -74,7 +75,8 @@ fn of_paths(row: &Record, notes: &mut Notes) -> Option<OfPaths> {
 }
 
 fn seconds(row: &Record, name: &str, notes: &mut Notes) -> Option<u64> {
-    let (text, most) = (row.get(name)?, HoldTimer::MAX.as_secs());
+    let text = row.get(name)?;
+    let most = HoldTimer::MAX.as_secs();
     // PowerShell may show a large registry value as a negative number.
     let signed = || text.parse().map(i32::cast_unsigned);
     let Ok(seconds) = text.parse().or_else(|_| signed()).map(u64::from) else {

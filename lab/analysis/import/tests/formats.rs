@@ -322,7 +322,8 @@ fn a_cluster_with_too_many_roles_is_refused_by_that_limit() {
 
 #[test]
 fn input_that_would_fill_the_memory_is_refused_by_its_limit() {
-    let (values, long) = ("more than 5000000 values", "x".repeat(500_000));
+    let values = "more than 5000000 values";
+    let long = "x".repeat(500_000);
     let repeated = "<Ref RefId=\"1\"/>".repeat(700);
     let object = format!("<Obj RefId=\"1\"><MS><S N=\"{long}\"/></MS></Obj>");
     for (text, limit) in test_depth::sample(
@@ -343,7 +344,8 @@ fn input_that_would_fill_the_memory_is_refused_by_its_limit() {
 #[test]
 fn a_cluster_with_too_many_properties_is_refused_by_that_limit() {
     let roles = (0..200).map(|number| format!("g{number},oak,Online,1\n"));
-    let (long, roles) = ("x".repeat(500_000), String::from_iter(roles));
+    let long = "x".repeat(500_000);
+    let roles = String::from_iter(roles);
     let more = format!("Name,OwnerNode,State,{long}\n{roles}");
     let problem = lab_of(&[TABLES.into(), more.into()]).unwrap_err();
     assert!(problem.message.contains("1500000 values"), "{problem}");

@@ -316,7 +316,8 @@ impl Aligner<'_> {
     }
 
     fn note_zone(&mut self, clock: Clock, offset: i64, is_unique: bool) {
-        let (sign, minutes) = (if offset < 0 { '-' } else { '+' }, offset.abs() / MINUTE);
+        let sign = if offset < 0 { '-' } else { '+' };
+        let minutes = offset.abs() / MINUTE;
         let offset_text = format!("{sign}{:02}:{:02}", minutes / 60, minutes % 60);
         let is_stated = self.is_local_known && offset == self.local;
         self.notes.push(match (clock, is_unique) {

@@ -64,10 +64,8 @@ impl Shapes {
             .split(' ')
             .filter(|it| !it.bytes().any(|it| it.is_ascii_digit()));
         words.for_each(|it| hasher.write(it.as_bytes()));
-        let (shape, at) = (
-            hasher.finish(),
-            record.stamp.map(|it| it.at).unwrap_or_default(),
-        );
+        let shape = hasher.finish();
+        let at = record.stamp.map(|it| it.at).unwrap_or_default();
         if self.0.len() >= SHAPES_MAX && !self.0.contains_key(&shape) {
             return (shape, true);
         }
@@ -113,7 +111,8 @@ impl Shapes {
 }
 
 fn mark_series(rows: &mut [&mut Fact]) {
-    let (first, last) = (rows[0].at, rows[rows.len() - 1].at);
+    let first = rows[0].at;
+    let last = rows[rows.len() - 1].at;
     let minutes = rows
         .chunk_by(|a, b| a.at.0 / 60_000 == b.at.0 / 60_000)
         .count();

@@ -53,7 +53,8 @@ fn recent<'a>(
     row: &Fact,
     seconds: i64,
 ) -> impl Iterator<Item = &'a Fact> + Clone {
-    let (at, file) = (row.at, row.file);
+    let at = row.at;
+    let file = row.file;
     let rows = before.iter().rev().take(SEARCH_MAX);
     rows.take_while(move |it| at <= it.at.plus(seconds))
         .filter(move |it| it.file == file)

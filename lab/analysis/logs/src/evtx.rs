@@ -29,7 +29,8 @@ const ITEM_END: u8 = 0x1f;
 impl Reader {
     pub(crate) fn read_evtx(&mut self, name: &str, input: &mut dyn Read) -> io::Result<()> {
         io::copy(&mut input.take(FILE_HEADER), &mut io::sink())?;
-        let (mut chunk, mut damaged) = (Vec::new(), 0_u64);
+        let mut chunk = Vec::new();
+        let mut damaged = 0_u64;
         loop {
             chunk.clear();
             input.take(CHUNK_SIZE).read_to_end(&mut chunk)?;
@@ -53,7 +54,8 @@ impl Reader {
 
     /// Adds the records of a chunk, which end at `end`. Returns how many are damaged.
     fn read_chunk(&mut self, chunk: &mut [u8], end: u32) -> u64 {
-        let (mut names, mut damaged) = (NameCache::new(), 0);
+        let mut names = NameCache::new();
+        let mut damaged = 0;
         let mut at = usize::try_from(CHUNK_RECORDS_OFFSET).unwrap_or(usize::MAX);
         while at + RECORD_HEADER <= end as usize {
             let header = chunk.get(at..).and_then(EvtxRecordHeader::parse);

@@ -54,7 +54,8 @@ pub(crate) fn for_each_in_parallel(
 
 /// Calls `each` with every chunk of the input, converted from UTF-16 if it is that.
 fn decode(input: &mut dyn Read, mut each: impl FnMut(Vec<u8>)) -> io::Result<()> {
-    let (mut chunk, mut encoding) = (Vec::with_capacity(CHUNK), None);
+    let mut chunk = Vec::with_capacity(CHUNK);
+    let mut encoding = None;
     while input.take(CHUNK as u64).read_to_end(&mut chunk)? > 0 {
         let mut text = Vec::new();
         encoding
@@ -88,7 +89,8 @@ impl<'c> Splitter<'c> {
     }
 
     fn push(&mut self, chunk: &[u8], each: &mut dyn FnMut(u32, &str)) {
-        let (mut text, mut start) = (std::mem::take(&mut self.rest), 0);
+        let mut text = std::mem::take(&mut self.rest);
+        let mut start = 0;
         text.extend_from_slice(chunk);
         for end in memchr::memchr2_iter(b'\n', b'\r', &text) {
             if !(self.follows_cr && end == start && text[end] == b'\n') {

@@ -99,11 +99,14 @@ fn insert<K: Ord, V>(map: &mut BTreeMap<K, V>, key: Option<K>, value: Option<V>)
 impl Names {
     /// Records that two texts refer to the same node. The first mapping of an alias is kept.
     pub(crate) fn learn_node(&mut self, one: &str, other: &str) {
-        let (one, other) = (classify(one), classify(other));
-        let (alias, better) = (one.min(other), one.max(other));
+        let one = classify(one);
+        let other = classify(other);
+        let alias = one.min(other);
+        let better = one.max(other);
         if alias.rank < better.rank && !better.text.is_empty() {
             self.node(better.text);
-            let (alias, better) = (alias.text.to_owned(), better.text.to_owned());
+            let alias = alias.text.to_owned();
+            let better = better.text.to_owned();
             insert(&mut self.aliases, Some(alias), Some(better));
         }
     }
@@ -198,7 +201,8 @@ impl Names {
         let lost = BTreeSet::from_iter(lost.flat_map(references).map(classify));
         let count = |rank| lost.iter().filter(|it| it.rank == rank).count();
         let has_one_writer = rows.iter().all(|fact| {
-            let (first, own) = (&rows[0].node, &fact.node);
+            let first = &rows[0].node;
+            let own = &fact.node;
             first == own
                 || first
                     .iter()
@@ -251,7 +255,8 @@ fn lend_resources(facts: &mut [Fact], names: &Names) {
 /// nodes.
 pub(crate) fn resolve(facts: &mut [Fact], store: &mut Store) -> Vec<Name> {
     lend_resources(facts, &store.names);
-    let (names, inputs) = (&mut store.names, &mut store.inputs);
+    let names = &mut store.names;
+    let inputs = &mut store.inputs;
     for input in inputs.iter().filter(|input| !input.is_mixed) {
         if let (Some(number), Some(name)) = (&input.number, &input.file.node) {
             names.learn_node(number, name);

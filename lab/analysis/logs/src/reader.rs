@@ -82,7 +82,8 @@ impl Reader {
     /// Reads text or an `.evtx` file.
     pub(crate) fn read_entry(&mut self, name: &str, mut input: &mut dyn Read) -> io::Result<()> {
         let start = start_of(&mut input)?;
-        let (is_evtx, is_zip) = (start.starts_with(EVTX), start.starts_with(ZIP));
+        let is_evtx = start.starts_with(EVTX);
+        let is_zip = start.starts_with(ZIP);
         let is_xel = name.to_ascii_lowercase().ends_with(".xel");
         let mut input = start.as_slice().chain(input);
         if !is_xel && !is_zip && !is_evtx {
@@ -237,7 +238,8 @@ impl Reader {
 /// `.evtx` file, or most of its text has the form of rows.
 #[must_use]
 pub fn is_log(bytes: &[u8]) -> bool {
-    let (mut reader, mut start) = (Reader::default(), &bytes[..bytes.len().min(START)]);
+    let mut reader = Reader::default();
+    let mut start = &bytes[..bytes.len().min(START)];
     let is_read = bytes.starts_with(EVTX) || reader.read_entry("", &mut start).is_ok();
     reader.read_waiting();
     is_read

@@ -121,10 +121,8 @@ impl Record {
         let place = |wanted: &[&str]| names.iter().position(|it| wanted.contains(it));
         let given = self.given_values();
         let value = |place: Option<usize>| given.get(place?).copied().filter(|it| !it.is_empty());
-        let (own, role) = (
-            place(&["resource", "volume", "service", "program"]),
-            place(&["role"]),
-        );
+        let own = place(&["resource", "volume", "service", "program"]);
+        let role = place(&["role"]);
         let by_words = || match found.provider {
             Provider::Other => None,
             Provider::ServiceControl => wording::service(&self.text),

@@ -44,7 +44,8 @@ impl Written {
 
 /// Returns the start of `text` whose plain form is `value`.
 fn spelled<'t>(text: &'t str, value: &str) -> Option<&'t str> {
-    let (mut rest, mut follows_space) = (text.chars(), false);
+    let mut rest = text.chars();
+    let mut follows_space = false;
     for wanted in value.chars() {
         let mut letters = rest
             .by_ref()

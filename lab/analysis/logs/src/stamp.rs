@@ -151,7 +151,9 @@ fn named_date(text: &str) -> Option<(i64, DateForm, &str)> {
 fn clock(text: &str) -> Option<(Stamp, bool, &str)> {
     let (mut hour, _, rest) = number(text)?;
     let (minute, _, mut rest) = number(rest.strip_prefix(':')?)?;
-    let (mut second, mut fraction, mut resolution) = (0, 0, 60_000);
+    let mut second = 0;
+    let mut fraction = 0;
+    let mut resolution = 60_000;
     if let Some((value, _, after)) = rest.strip_prefix(':').and_then(number) {
         (second, resolution, rest) = (value, 1_000, after);
         let digits = rest.strip_prefix('.').unwrap_or_default();

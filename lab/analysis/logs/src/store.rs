@@ -163,7 +163,8 @@ impl Store {
         if let Some((kind, resource)) = dll_row
             && !self.names.types.contains_key(resource)
         {
-            let (resource, kind) = (self.intern(resource), self.intern(kind));
+            let resource = self.intern(resource);
+            let kind = self.intern(kind);
             self.names.learn_type(resource, kind);
         }
         let found =

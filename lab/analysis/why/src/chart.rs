@@ -22,7 +22,8 @@ impl Incident {
             .clone()
             .map(|(time, _)| time)
             .chain(periods.flat_map(|it| [Some(it.from), it.to]).flatten());
-        let (first, last) = (times.clone().min()?, times.max()?);
+        let first = times.clone().min()?;
+        let last = times.max()?;
         // The last few percent are for outages without an end.
         let percent = |at: Time| 96.0 * at.since(first) / last.since(first).max(1.0);
         let mark = |at, row: &Row| {

@@ -14,7 +14,9 @@ use crate::objects::member_numbers;
 /// listings or a lab file. Their lines then do not count as log entries that were not understood.
 /// If the files describe no cluster, a note in `logs` gives the reason.
 pub fn listed_cluster(logs: &mut Logs) -> Option<SimulatedCluster> {
-    let (mut labs, mut listings, mut unrelated) = (Vec::new(), Vec::new(), Vec::new());
+    let mut labs = Vec::new();
+    let mut listings = Vec::new();
+    let mut unrelated = Vec::new();
     let mut tally = import::Tally::default();
     for (index, bytes) in std::mem::take(&mut logs.others) {
         let before = tally;

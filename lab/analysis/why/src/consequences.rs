@@ -41,7 +41,8 @@ pub(crate) fn sentences(root: &BurstFinding<'_>, consequences: &[BurstFinding<'_
         } else {
             "as a result"
         };
-        let (count, names) = (names.len(), and(names.iter().copied()).unwrap_or_default());
+        let count = names.len();
+        let names = and(names.iter().copied()).unwrap_or_default();
         format!("{count} roles failed with the same error, likely {link}: {names} ({code}).")
     });
     // Findings that only state a failure are left out: the outages and the timeline show them.

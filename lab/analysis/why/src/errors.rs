@@ -56,7 +56,8 @@ pub(crate) fn findings<'a>(
             .flat_map(BurstFinding::rows)
             .map(std::ptr::from_ref),
     );
-    let (mut by_topic, mut rest) = (BTreeMap::<_, Vec<&Fact>>::new(), Vec::new());
+    let mut by_topic = BTreeMap::<_, Vec<&Fact>>::new();
+    let mut rest = Vec::new();
     for fact in logs
         .facts
         .iter()

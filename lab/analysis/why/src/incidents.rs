@@ -31,7 +31,8 @@ struct Chain<'a> {
 
 fn chains<'a>(logs: &'a Logs, mut findings: Vec<BurstFinding<'a>>) -> Vec<Chain<'a>> {
     findings.sort_by_cached_key(|finding| finding.start.plus(-lead(finding)));
-    let (mut chains, mut causes): (Vec<Chain<'a>>, Vec<usize>) = (Vec::new(), Vec::new());
+    let mut chains: Vec<Chain<'a>> = Vec::new();
+    let mut causes: Vec<usize> = Vec::new();
     for finding in findings {
         let explains =
             |it: &BurstFinding<'a>| Link::between(logs, it, &finding).is_some_and(|it| it.holds());
@@ -236,7 +237,8 @@ impl<'a> Chain<'a> {
     fn incident(&self, logs: &Logs, mut outages: Vec<LoggedOutage>) -> Incident {
         // The terminal and the chart show only the first few.
         outages.sort_by_key(|it| Reverse(outages::milliseconds(&it.periods).unwrap_or(i64::MAX)));
-        let (root, first) = (&self.root, self.first());
+        let root = &self.root;
+        let first = self.first();
         let end = outages
             .iter()
             .filter_map(|outage| outage.to)

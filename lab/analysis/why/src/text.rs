@@ -197,8 +197,10 @@ impl Report {
     #[must_use]
     pub fn reading(&self) -> String {
         let sum = |count: fn(&logs::File) -> u64| self.files.iter().map(count).sum::<u64>();
-        let (rows, unknown) = (sum(|file| file.rows), sum(|file| file.not_understood));
-        let (rows, files) = (counted(rows, "row"), counted(self.files.len(), "file"));
+        let rows = sum(|file| file.rows);
+        let unknown = sum(|file| file.not_understood);
+        let rows = counted(rows, "row");
+        let files = counted(self.files.len(), "file");
         let clock = if self.is_utc {
             "UTC"
         } else {

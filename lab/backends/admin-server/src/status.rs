@@ -25,7 +25,8 @@ pub fn of(session: &Session) -> Status {
     let seen = session.observe();
     let world = session.world();
     let plan = &world.plan;
-    let (quorate, witness) = (seen.quorate(), witness(world, &seen));
+    let quorate = seen.quorate();
+    let witness = witness(world, &seen);
     Status {
         version: status::VERSION,
         lab: plan.lab.clone(),
@@ -77,7 +78,9 @@ fn machines(world: &dyn Backend) -> Vec<MachineStatus> {
 
 fn votes(seen: &Observation, quorate: NodeSet) -> Option<Votes> {
     let tally = seen.nodes.get(&quorate.first()?)?.votes?;
-    let (have, needed, total) = (tally.have, tally.needed, tally.total);
+    let have = tally.have;
+    let needed = tally.needed;
+    let total = tally.total;
     Some(Votes {
         have,
         needed,
@@ -123,7 +126,8 @@ fn losses(
 fn witness(world: &dyn Backend, seen: &Observation) -> Option<WitnessStatus> {
     let plan = &world.plan;
     let id = plan.witness_resource?;
-    let (settings, seen) = (plan.model.resources.get(&id)?, seen.resources.get(&id)?);
+    let settings = plan.model.resources.get(&id)?;
+    let seen = seen.resources.get(&id)?;
     let online = |(node, state): (&NodeId, &ResourceState)| {
         (*state == ResourceState::Online).then(|| plan.names.of_node(*node))
     };

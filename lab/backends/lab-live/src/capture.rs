@@ -115,8 +115,8 @@ impl Capture {
         let capture = Self(Arc::clone(&recorded));
         thread::spawn(move || {
             for mut client in listener.incoming().filter_map(control::accepted) {
-                let ((queue, blocks), mut recorded) =
-                    (mpsc::sync_channel(QUEUE_MAX), recorded.lock());
+                let (queue, blocks) = mpsc::sync_channel(QUEUE_MAX);
+                let mut recorded = recorded.lock();
                 recorded
                     .readers
                     .get_or_insert_default()
@@ -177,7 +177,8 @@ fn packet(interface: usize, at: SystemTime, frame: &[u8], options: &[u8]) -> Vec
         .duration_since(UNIX_EPOCH)
         .unwrap_or_default()
         .as_micros();
-    let (high, low) = (word(micros >> 32), word(micros & u128::from(u32::MAX)));
+    let high = word(micros >> 32);
+    let low = word(micros & u128::from(u32::MAX));
     let length = word(frame.len());
     let padding = &[0; 3][..frame.len().next_multiple_of(4) - frame.len()];
     block(
@@ -217,7 +218,8 @@ mod tests {
 
     #[test]
     fn a_long_run_keeps_its_beginning_and_its_end() {
-        let (capture, lan) = (Capture::default(), NetworkId(0));
+        let capture = Capture::default();
+        let lan = NetworkId(0);
         assert_eq!(capture.file(), None);
         capture.start([(lan, "lan".to_owned())].into());
         for number in 0..100_u8 {

@@ -50,10 +50,8 @@ pub(crate) fn store_external(
     array: &str,
     account: &Credentials,
 ) -> Result<(), LabError> {
-    let (path, text) = (
-        external_file(lab, array),
-        serde_json::json!([account.name, account.secret]),
-    );
+    let path = external_file(lab, array);
+    let text = serde_json::json!([account.name, account.secret]);
     write(&path, &text.to_string()).map_err(LabError::path("write to", &path))
 }
 
@@ -83,7 +81,8 @@ pub fn read(path: &Path) -> Result<Credentials, LabError> {
         let (name, secret) = line
             .and_then(|line| line.split_once(':'))
             .ok_or_else(|| io::Error::other("it should hold one line, `chap: USER:SECRET`"))?;
-        let (name, secret) = (name.to_owned(), secret.to_owned());
+        let name = name.to_owned();
+        let secret = secret.to_owned();
         Ok(Credentials { name, secret })
     };
     let credentials = fs::read_to_string(path).and_then(parse);

@@ -53,7 +53,8 @@ fn refusals(below: &Path) -> io::Result<PathBuf> {
 pub fn provide(launch: &mut Launch, program: &Path, lab: &LabFolder, node: &str) -> io::Result<()> {
     let path = launch.environment.entry("PATH".to_owned());
     let path = path.or_insert_with(|| env::var("PATH").unwrap_or_default());
-    let (first, last) = (refusals(lab.path())?, install(program, lab.path())?);
+    let first = refusals(lab.path())?;
+    let last = install(program, lab.path())?;
     *path = format!("{}:{path}:{}", first.display(), last.display());
     for (name, value) in lab.environment(node) {
         launch.environment.entry(name).or_insert(value);

@@ -107,7 +107,8 @@ fn variable(line: &str) -> Option<(String, String)> {
         .strip_prefix("export ")
         .unwrap_or(line)
         .split_once('=')?;
-    let (name, quoted) = (name.trim(), value.trim());
+    let name = name.trim();
+    let quoted = value.trim();
     let value = match quoted.chars().next() {
         Some('\'') => quoted[1..].split_once('\'')?.0.to_owned(),
         Some('"') => quoted[1..]

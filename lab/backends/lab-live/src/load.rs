@@ -33,7 +33,8 @@ impl LoadMonitor {
             while let Some(peaks) = shared.upgrade() {
                 thread::sleep(SAMPLE_EVERY);
                 let text = fs::read_to_string(PRESSURE_FILE).unwrap_or_default();
-                let (pressure, now) = (cpu_pressure(&text), Instant::now());
+                let pressure = cpu_pressure(&text);
+                let now = Instant::now();
                 let mut peaks = peaks.lock().unwrap_or_else(PoisonError::into_inner);
                 peaks.delay = peaks.delay.max((now - before).saturating_sub(SAMPLE_EVERY));
                 if pressure > peaks.cpu_pressure {

@@ -84,7 +84,8 @@ fn compare(first: Option<Piece>, second: Option<Piece>) -> Option<Difference> {
         lines.push(format!("begins with: {}", piece.title));
         lines
     };
-    let (first, second) = (named(first), named(second));
+    let first = named(first);
+    let second = named(second);
     let only = |these: &[String], those: &[String]| -> Vec<String> {
         let missing = these.iter().filter(|it| !those.contains(it));
         missing.cloned().collect()
@@ -201,7 +202,8 @@ fn group_chain(entries: &[Entry], plan: &Plan, id: GroupId) -> Vec<String> {
     let disks: BTreeSet<DiskId> = disks(plan, id).collect();
     let mut chain = Chain::default();
     let mut online = BTreeSet::new();
-    let (mut owner, mut ends) = (None, None::<GroupState>);
+    let mut owner = None;
+    let mut ends = None::<GroupState>;
     for entry in entries {
         let EntryKind::Notice(_, notice) = &entry.what else {
             continue;

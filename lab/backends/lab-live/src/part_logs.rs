@@ -144,7 +144,8 @@ pub fn follow_log(log: &Path, mut from: u64, to: &mut impl Write) -> io::Result<
 /// Returns the last different lines that programs have printed to a log. A health check repeats its
 /// lines, which must not displace those of the server.
 pub(crate) fn output_tail(log: &Path) -> Vec<String> {
-    let (mut bytes, mut seen) = (Vec::new(), BTreeSet::new());
+    let mut bytes = Vec::new();
+    let mut seen = BTreeSet::new();
     let _absent = copy_log(log, &mut bytes);
     let text = String::from_utf8_lossy(&bytes);
     let mut lines = text

@@ -144,10 +144,8 @@ impl Published {
             .ok()
             .and_then(|it| it.as_socket())
             .unwrap_or(port.host);
-        let (own, shared) = (
-            listener.try_clone().map_err(|why| why.to_string())?,
-            Arc::downgrade(&route),
-        );
+        let own = listener.try_clone().map_err(|why| why.to_string())?;
+        let shared = Arc::downgrade(&route);
         thread::spawn(move || match port.is_udp {
             true => relay_udp(&Arc::new(own.into()), port, &shared),
             false => accept_tcp(&own, port, &shared),
@@ -269,7 +267,8 @@ fn add_udp_client(
     let destination = shared.lock().destination.clone()?;
     let (far, server) = destination.sockets(port).next()?;
     far.set_read_timeout(Some(UDP_IDLE)).ok()?;
-    let (far, mut route) = (Arc::new(UdpSocket::from(far)), shared.lock());
+    let far = Arc::new(UdpSocket::from(far));
+    let mut route = shared.lock();
     route
         .destination
         .as_ref()
@@ -278,7 +277,9 @@ fn add_udp_client(
         let (_, dropped) = route.udp_clients.pop_first()?;
         close(&dropped.far);
     }
-    let (near, own, shared) = (Arc::clone(near), Arc::clone(&far), Arc::downgrade(shared));
+    let near = Arc::clone(near);
+    let own = Arc::clone(&far);
+    let shared = Arc::downgrade(shared);
     let reply = move || {
         let mut bytes = vec![0; DATAGRAM_MAX];
         while let Ok(length @ 1..) = own.recv(&mut bytes) {

@@ -184,7 +184,8 @@ pub fn other_users(backend: Backend) -> Result<(), String> {
 fn of_binds(plan: &Plan, machine: &Machine, backend: Backend) -> impl Iterator<Item = String> {
     let has_own_programs = backend == Backend::Local || machine.software.image.is_some();
     binds::of_lab_file(plan, machine).filter_map(move |bind| {
-        let (source, target) = (bind.source.display(), bind.target.display());
+        let source = bind.source.display();
+        let target = bind.target.display();
         if let Err(why) = bind.source.metadata() {
             return Some(format!("cannot bind {source} to {target}: {why}"));
         }
@@ -201,7 +202,8 @@ fn of_binds(plan: &Plan, machine: &Machine, backend: Backend) -> impl Iterator<I
 /// Returns a message for each client program of a machine's workloads that is missing. Programs on
 /// the PATH are not checked if the machine has its own image, binds or `PATH`.
 fn of_clients(plan: &Plan, machine: &Machine, backend: Backend) -> impl Iterator<Item = String> {
-    let (software, name) = (&machine.software, &machine.name);
+    let software = &machine.software;
+    let name = &machine.name;
     let has_image = backend == Backend::Docker && software.image.is_some();
     let is_known = !has_image
         && software.binds.is_empty()

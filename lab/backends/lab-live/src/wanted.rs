@@ -139,10 +139,8 @@ fn launch(
 ) -> Result<Launch, LabError> {
     let own_disk = crate::mounts::own::directory(plan, machine, lab);
     let is_directory_of_programs = own_disk.is_some();
-    let (directory, beside) = (
-        own_disk.unwrap_or_else(|| lab.node(&machine.name)),
-        &plan.programs.lab_directory,
-    );
+    let directory = own_disk.unwrap_or_else(|| lab.node(&machine.name));
+    let beside = &plan.programs.lab_directory;
     let mut environment =
         crate::env_files::environment(plan, machine).map_err(LabError::Missing)?;
     let path = |it: &PathBuf| (base::LAB_DIRECTORY.to_owned(), it.display().to_string());

@@ -135,7 +135,8 @@ impl Link {
             thread::spawn(move || requests.into_iter().try_for_each(write));
         }
         let (sender, lines) = mpsc::sync_channel(LINES_MAX);
-        let (name, hidden) = (node.to_owned(), secrets.clone());
+        let name = node.to_owned();
+        let hidden = secrets.clone();
         thread::spawn(move || listen(BufReader::new(output), &sender, &name, &hidden));
         let mut link = Self {
             node: node.to_owned(),
@@ -300,7 +301,8 @@ const ANSWER: &str = "#la ";
 
 /// Reads the session's output, writes each line to the transcript, and sends it to `lines`.
 fn listen(mut output: impl BufRead, lines: &SyncSender<String>, node: &str, secrets: &Secrets) {
-    let (mut others, mut last_long) = (0, String::new());
+    let mut others = 0;
+    let mut last_long = String::new();
     while let Some(line) = next_line(&mut output) {
         match line.split_once(ANSWER) {
             // Polls mostly return the same long answer, which is recorded only once.

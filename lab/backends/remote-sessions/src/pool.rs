@@ -37,7 +37,8 @@ impl Sessions {
     #[must_use]
     pub fn new(file: RealCluster, agent: Agent) -> Self {
         let may: Vec<_> = file.may.iter().map(|it| it.label()).collect();
-        let (kind, nodes) = (file.kind.label(), file.nodes.len());
+        let kind = file.kind.label();
+        let nodes = file.nodes.len();
         let subject = format!("{kind}, {nodes} nodes, may: [{}]", may.join(", "));
         transcript::write("", "subject", &subject);
         Self {

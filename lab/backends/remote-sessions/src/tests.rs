@@ -34,7 +34,8 @@ fn session(script: &str) -> Link {
 
 #[test]
 fn an_agent_answers_past_banners_and_a_session_says_why_it_ended() {
-    let (mut link, end) = (session("echo welcome; exec sh"), Instant::now() + HOUR);
+    let mut link = session("echo welcome; exec sh");
+    let end = Instant::now() + HOUR;
     link.send("echo late");
     link.send("echo no; false");
     let answer = link.receive(end).unwrap().unwrap();

@@ -51,7 +51,8 @@ impl Launch {
 
     /// Returns the process that runs `agent` in the Windows PowerShell of this machine.
     pub(crate) fn in_powershell(agent: String) -> Self {
-        let (mut command, loader) = (platform::windows_powershell(), remoting::loader());
+        let mut command = platform::windows_powershell();
+        let loader = remoting::loader();
         command.arg(&loader);
         Self {
             command,

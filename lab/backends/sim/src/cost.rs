@@ -61,7 +61,8 @@ pub fn updates(world: &mut World, span: Duration) -> u64 {
         let snapshot = first.and_then(|node| world.snapshot(node));
         snapshot.map_or(0, |snapshot| snapshot.applied)
     };
-    let (before, end) = (applied(world), world.now() + span);
+    let before = applied(world);
+    let end = world.now() + span;
     let group = GroupId(1);
     while world.now() < end {
         if let Some(node) = world.live().first() {
@@ -91,7 +92,8 @@ mod tests {
             })
             .collect();
         for pair in counts.windows(2) {
-            let ((few, before), (many, after)) = (pair[0], pair[1]);
+            let (few, before) = pair[0];
+            let (many, after) = pair[1];
             assert!(before > 0, "nothing was counted of {few} nodes");
             // after / before <= (many / few)^2, with a tenth for what depends on timing.
             assert!(

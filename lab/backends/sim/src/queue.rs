@@ -91,7 +91,8 @@ impl<T> Queue<T> {
     /// Inserts an entry without drawing a random tie, so that adding it does not change the order
     /// of any other entries.
     pub(crate) fn push_passive(&mut self, at: Timestamp, what: T) {
-        let (at, tie) = (at.0, self.inserted);
+        let at = at.0;
+        let tie = self.inserted;
         self.inserted += 1;
         self.heap.push(Reverse(Entry { at, tie, what }));
     }

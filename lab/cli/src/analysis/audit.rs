@@ -201,9 +201,8 @@ impl Audit {
     }
 
     fn options(&self, acceptance: Acceptance) -> Options {
-        let (usual, is_named) = (Options::default(), |word: &str| {
-            self.fail_on.iter().any(|it| it == word)
-        });
+        let usual = Options::default();
+        let is_named = |word: &str| self.fail_on.iter().any(|it| it == word);
         let pairs = self.depth == 2 || is_named("pair");
         let counts = |(kind, word): &(FailureKind, &str)| {
             usual.fail_on.contains(kind)

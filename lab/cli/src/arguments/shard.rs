@@ -80,11 +80,13 @@ fn from_environment(variable: &dyn Fn(&str) -> Option<String>) -> Option<(Option
 
 impl Numbering {
     fn place(&self, number: &dyn Fn(&str) -> Option<u64>) -> Option<Shard> {
-        let (index, count) = (number(self.index)?, number(self.count)?);
+        let index = number(self.index)?;
+        let count = number(self.count)?;
         let (first, step) = match self.first {
             Err(first) => (first, 1),
             Ok([first, last, step]) => {
-                let (first, step) = (number(first)?, number(step).unwrap_or(1));
+                let first = number(first)?;
+                let step = number(step).unwrap_or(1);
                 // In an array with gaps, such as 1,3,7, a task's position is unknown.
                 let steps = number(last)?.checked_sub(first)?.checked_div(step)?;
                 (steps.checked_add(1)? == count).then_some((first, step))?

@@ -37,7 +37,8 @@ fn rewrite_help(program: &impl Fn() -> Command, argv: &mut Vec<OsString>) -> Opt
         .take_while(|it| *it != "--")
         .position(is_help)?;
     let program = program();
-    let (mut command, mut has_arguments) = (&program, false);
+    let mut command = &program;
+    let mut has_arguments = false;
     for word in &argv[1..at] {
         match command.find_subcommand(word) {
             Some(inner) => command = inner,

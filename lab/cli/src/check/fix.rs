@@ -52,7 +52,9 @@ fn correct(path: &Path) -> anyhow::Result<()> {
     let Ok(mut checked) = lab_file::check_path(path) else {
         return Ok(());
     };
-    let (name, mut changes, mut new) = (path.display().to_string(), Vec::new(), None);
+    let name = path.display().to_string();
+    let mut changes = Vec::new();
+    let mut new = None;
     for _ in 0..ROUNDS_MAX {
         let Some(round) = checked.corrected() else {
             break;
@@ -72,7 +74,8 @@ fn correct(path: &Path) -> anyhow::Result<()> {
 
 /// Upgrades all files of a lab, or else none.
 fn fix(path: &Path, checked: &Checked) -> anyhow::Result<Option<Refusal>> {
-    let (fixes, mut contents) = (checked.fixes(), Vec::new());
+    let fixes = checked.fixes();
+    let mut contents = Vec::new();
     for Fix { file, text, .. } in &fixes {
         let part = Path::new(file);
         let why = match (text, other_user(part, path, checked)) {

@@ -23,7 +23,8 @@ impl Manual {
         Folder(&self.folder).create()?;
         while let Some(command) = commands.pop() {
             commands.extend(command.get_subcommands().filter(|it| !it.is_hide_set()));
-            let (page, mut text) = (clap_mangen::Man::new(command.clone()), Vec::new());
+            let page = clap_mangen::Man::new(command.clone());
+            let mut text = Vec::new();
             page.render(&mut text)?;
             files::write(&self.folder.join(page.get_filename()), Kind::Manual, text)?;
         }

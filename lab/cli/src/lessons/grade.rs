@@ -67,7 +67,8 @@ impl Grade {
             .chain(page::shipped::labs(&page::shipped::TICKETS))
             .chain(page::shipped::labs(&page::shipped::FILES))
             .collect();
-        let (labs, mut rows) = (Labs { own, lessons }, Vec::new());
+        let labs = Labs { own, lessons };
+        let mut rows = Vec::new();
         let mut left_out = 0;
         for path in &self.answers {
             if let Err(why) = grade(path, &labs, &mut rows) {
@@ -119,7 +120,8 @@ fn grade(path: &Path, labs: &Labs, rows: &mut Vec<Row>) -> anyhow::Result<()> {
             continue;
         }
         if rows.windows(own.len()).any(|it| it == own) {
-            let (name, lab) = (student.name.escape_debug(), &student.lab.name);
+            let name = student.name.escape_debug();
+            let lab = &student.lab.name;
             left_out(&format!(
                 "{name} has handed in the same for {lab} before; it counts once"
             ));
@@ -138,7 +140,8 @@ fn students<'a>(
     labs: &'a Labs,
     problems: &mut Vec<String>,
 ) -> Vec<Student<'a>> {
-    let (mut all, mut places) = (Vec::new(), BTreeMap::new());
+    let mut all = Vec::new();
+    let mut places = BTreeMap::new();
     for hand_in in hand_ins {
         let place = place(&hand_in.name, hand_in.answers.first().and_then(|it| it.row));
         let found = labs.find(&hand_in);
@@ -234,7 +237,8 @@ impl<'a> Student<'a> {
     /// Returns a message for each answer that fits no question.
     fn unused(&self) -> impl Iterator<Item = String> {
         self.left.iter().map(|Given { question, row, .. }| {
-            let (place, lesson) = (place(&self.name, *row), &self.lab.name);
+            let place = place(&self.name, *row);
+            let lesson = &self.lab.name;
             format!(
                 "{place} is left out: {lesson} does not ask {question:?}, or it was answered before"
             )
@@ -296,7 +300,8 @@ impl<'a> Student<'a> {
             0 => String::new(),
             open => format!(", {open} to review"),
         };
-        let (name, right) = (self.name.escape_debug(), count(|it| it.right));
+        let name = self.name.escape_debug();
+        let right = count(|it| it.right);
         let hints = match self.help.hints {
             None | Some(0) => String::new(),
             Some(1) => ", 1 hint".to_owned(),
@@ -317,7 +322,8 @@ impl<'a> Student<'a> {
 impl Pupil for Student<'_> {
     fn ask(&mut self, asking: &PosedQuestion<'_>) -> Option<String> {
         self.open.push((asking.text.to_owned(), None));
-        let (own, text) = (self.rows.len() + self.open.len(), folded(asking.text));
+        let own = self.rows.len() + self.open.len();
+        let text = folded(asking.text);
         let is_built_in = course::LESSONS.contains(&self.lab.text.as_str());
         let released = course::released_question(&self.lab.name, own).filter(|_| is_built_in);
         let former = released

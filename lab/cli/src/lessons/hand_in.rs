@@ -129,7 +129,8 @@ fn header(text: &str) -> anyhow::Result<Header<'_>> {
     let best = Header::candidates(text).min_by_key(|header| missing(header).len());
     let best = best.context("it is empty")?;
     if let Some(name) = missing(&best).first() {
-        let (line, all) = (best.line, COLUMNS.join(","));
+        let line = best.line;
+        let all = COLUMNS.join(",");
         bail!("line {line}: no column is called `{name}`; begin with {all}");
     }
     Ok(best)

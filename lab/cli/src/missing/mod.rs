@@ -21,7 +21,8 @@ use crate::terminal::output;
 pub(crate) fn refuse(argv: &[OsString]) -> Exit {
     let name = argv.first().map(|it| it.to_string_lossy());
     let name = name.unwrap_or_default();
-    let (program, next) = (Arguments::command(), argv.get(1).and_then(|it| it.to_str()));
+    let program = Arguments::command();
+    let next = argv.get(1).and_then(|it| it.to_str());
     if mistyped::instead(&program, &[], &name).is_some_and(|it| it == name) {
         output::error(&lacks(&format!("the command `{name}`")));
     } else {

@@ -198,7 +198,8 @@ fn read(mut stream: impl BufRead) -> Result<Request, Refusal> {
 
 /// Reads everything up to the first empty line.
 fn head(stream: impl BufRead) -> Result<Vec<u8>, Refusal> {
-    let (mut stream, mut head) = (stream.take(HEAD_BYTES_MAX), Vec::new());
+    let mut stream = stream.take(HEAD_BYTES_MAX);
+    let mut head = Vec::new();
     while !head.ends_with(b"\n\r\n") && !head.ends_with(b"\n\n") {
         if stream.read_until(b'\n', &mut head).map_err(|_| MALFORMED)? == 0 {
             return Err(HEAD_TOO_LONG);

@@ -146,7 +146,8 @@ impl Client {
     }
 
     fn act(&self, kind: Kind, option: &Given) -> Result<String, Refusal> {
-        let (snapshot, name) = (self.snapshot()?, self.line.name.as_deref());
+        let snapshot = self.snapshot()?;
+        let name = self.line.name.as_deref();
         let is_own = matches!(option.switch, Switch::Pause | Switch::Resume);
         let own = env::var("COMPUTERNAME").ok().filter(|_| is_own);
         let name = name.or(own.as_deref());
@@ -306,7 +307,8 @@ fn operations(
     option: &Given,
     to: Option<String>,
 ) -> Vec<Operation> {
-    let (group, resource) = (object.path.clone(), object.path.clone());
+    let group = object.path.clone();
+    let resource = object.path.clone();
     let is_elsewhere = to.as_ref().is_some_and(|it| it != object.owner);
     let moving = Operation::move_group(group.clone(), to);
     let set = |(name, text): &(String, String)| {
@@ -317,7 +319,8 @@ fn operations(
         let is_private = option.switch == Switch::Private;
         let mut known = object.properties[usize::from(is_private)].keys();
         let known = known.find(|it| it.eq_ignore_ascii_case(name));
-        let (name, value) = (known.unwrap_or(name).clone(), value(text));
+        let name = known.unwrap_or(name).clone();
+        let value = value(text);
         if is_private {
             Operation::SetPrivateProperty {
                 target,

@@ -100,7 +100,8 @@ enum Format {
 impl Directory {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
         let format = self.format;
-        let (keytab, krb5) = (self.export_keytab.clone(), self.krb5_conf.clone());
+        let keytab = self.export_keytab.clone();
+        let krb5 = self.krb5_conf.clone();
         let options = self.options();
         let (stop, stopped) = mpsc::channel();
         ctrlc::set_handler(move || {

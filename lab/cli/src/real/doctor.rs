@@ -152,7 +152,8 @@ fn software_needs() -> [Need; 6] {
         missing: found.err(),
         remedy,
     };
-    let (local, sudo) = (Backend::Local, "sudo looksalive");
+    let local = Backend::Local;
+    let sudo = "sudo looksalive";
     let delegate = "systemd-run --user --scope --property Delegate=yes looksalive";
     let users = requirements::other_users;
     let disks = |backend| requirements::mounted_disks(backend, &ours(), &lab_live::root());
@@ -284,7 +285,8 @@ fn document(needs: &[Need]) -> Value {
 
 fn render(needs: &[Need]) -> String {
     let line = |need: &Need| {
-        let (backend, what) = (need.backend.label(), &need.what);
+        let backend = need.backend.label();
+        let what = &need.what;
         match &need.missing {
             None => format!("{backend:<8} {what:<36} ok\n"),
             Some(why) => format!(

@@ -148,7 +148,8 @@ impl Watch {
             By::Ping => ProbeKind::Ping,
             By::Connect => ProbeKind::Connect,
         };
-        let (mut looks, mut answered) = (0, 0);
+        let mut looks = 0;
+        let mut answered = 0;
         let mut out = std::io::stdout();
         watch::watch(look, self.address, every, |began, answers| {
             looks += 1;

@@ -134,7 +134,8 @@ fn played(session: &mut Session, seed: u64) -> (RunReport, Vec<Piece>) {
 fn outcome_of(first: &(RunReport, Vec<Piece>), second: &(RunReport, Vec<Piece>)) -> Outcome {
     for (report, _) in [first, second] {
         if report.verdict != Verdict::Passed {
-            let (backend, verdict) = (report.backend, report.verdict.label());
+            let backend = report.backend;
+            let verdict = report.verdict.label();
             return Outcome::Inconclusive(format!("the scenario is {verdict} on {backend}"));
         }
     }
@@ -160,7 +161,8 @@ fn difference(found: &Difference, backend: &str) -> String {
         let line = |it: &String| format!("    {who:<7} {it}\n");
         chains.iter().map(line).collect()
     };
-    let (first, second) = (side("sim", &found.first), side(backend, &found.second));
+    let first = side("sim", &found.first);
+    let second = side(backend, &found.second);
     format!("  after {}\n{first}{second}", found.title)
 }
 

@@ -151,7 +151,8 @@ fn table(shares: &[Offered]) -> String {
     }
     let mut text = String::new();
     for it in shares {
-        let (server, share) = (&it.server, &it.share);
+        let server = &it.server;
+        let share = &it.share;
         // Writing to a `String` cannot fail.
         let _ = writeln!(text, "{server}/{share}  {}  flags {:#06x}", it.at, it.flags);
     }
@@ -160,7 +161,8 @@ fn table(shares: &[Offered]) -> String {
 
 fn object(shares: &[Offered]) -> serde_json::Value {
     let one = |it: &Offered| {
-        let (server, share) = (&it.server, &it.share);
+        let server = &it.server;
+        let share = &it.share;
         json!({ "server": server, "share": share, "at": it.at, "flags": it.flags })
     };
     json!({ "version": 1, "shares": shares.iter().map(one).collect::<Vec<_>>() })

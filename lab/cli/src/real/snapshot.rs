@@ -74,7 +74,8 @@ impl Named {
         };
         let kept = Kept::lock(&kept::folder(&found))?;
         let names = Vec::from_iter(Snapshot::all(kept.folder()).into_iter().map(|it| it.name));
-        let (lab, name) = (&found.name, &self.name);
+        let lab = &found.name;
+        let name = &self.name;
         output::error(&match (names.contains(name), must_exist) {
             (true, false) => format!(
                 "{lab} has a snapshot `{name}`; choose another name, or `snapshot delete` it first"
@@ -141,7 +142,8 @@ fn list(lab: &Found, format: Format) -> anyhow::Result<Exit> {
     let snapshots = Snapshot::all(&kept::folder(lab));
     let line = |it: &Snapshot| {
         let minutes = it.saved.elapsed().unwrap_or_default().as_secs() / 60;
-        let (name, size) = (&it.name, show::size(it.size()));
+        let name = &it.name;
+        let size = show::size(it.size());
         format!(
             "{name}  {size}, saved {} h {} min ago\n",
             minutes / 60,

@@ -43,7 +43,8 @@ fn of_step(file: &Path, step: &Step) -> Option<Annotation> {
 }
 
 fn title(run: &RunReport) -> String {
-    let (lab, verdict) = (&run.lab, run.verdict.label());
+    let lab = &run.lab;
+    let verdict = run.verdict.label();
     format!("{lab}: {verdict} ({}, seed {})", run.generation, run.seed)
 }
 

@@ -77,7 +77,8 @@ pub(super) fn causes(run: &RunReport) -> String {
     if left_out > 0 {
         shown.drain(1..=left_out);
     }
-    let (mut text, mut before) = (String::new(), None);
+    let mut text = String::new();
+    let mut before = None;
     for failure in shown {
         let _ = writeln!(text, "program {failure}");
         if before.replace(&failure.output) != Some(&failure.output) {

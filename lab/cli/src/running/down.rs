@@ -94,7 +94,8 @@ fn say_down(name: &str) {
 }
 
 fn take_all_down() -> Exit {
-    let (labs, mut exit) = (client::labs(), Exit::Good);
+    let labs = client::labs();
+    let mut exit = Exit::Good;
     if labs.is_empty() {
         output::error("no lab is up");
     }

@@ -30,7 +30,8 @@ impl Events {
         let what = Request::Events {
             follow: self.follow,
         };
-        let (mut printed, mut exit) = (Ok(()), Exit::Good);
+        let mut printed = Ok(());
+        let mut exit = Exit::Good;
         requests::follow(&folder, &what, |response| {
             if let Response::Refused { refusal } = &response {
                 output::error(&refusal.reason);

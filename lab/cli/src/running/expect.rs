@@ -69,7 +69,8 @@ fn text(expectations: &[ExpectationResult], violations: &[String]) -> String {
 }
 
 fn lines(result: &ExpectationResult) -> String {
-    let (verdict, seconds) = (as_verdict(result.verdict).label(), result.took_ms / 1e3);
+    let verdict = as_verdict(result.verdict).label();
+    let seconds = result.took_ms / 1e3;
     let detail = result.detail.iter().flat_map(|it| it.lines());
     let detail: String = detail.map(|it| format!("  {it}\n")).collect();
     format!("{verdict}: {} after {seconds:.3} s\n{detail}", result.text)

@@ -103,7 +103,8 @@ fn line(listed: &Listed) -> String {
                 true => "stopped",
                 false => "dead; `looksalive start` resumes it",
             };
-            let (backend, size) = (kept.backend, size(kept.size_bytes));
+            let backend = kept.backend;
+            let size = size(kept.size_bytes);
             let snapshots = match kept.snapshots.join(", ") {
                 names if names.is_empty() => names,
                 names => format!("; snapshots: {names}"),
@@ -151,7 +152,9 @@ fn summary(status: &Status) -> String {
         (false, true) => "regrouping",
         (false, false) => "not quorate",
     };
-    let (nodes, groups, seconds) = (nodes.len(), groups.len(), status.up_ms / 1_000);
+    let nodes = nodes.len();
+    let groups = groups.len();
+    let seconds = status.up_ms / 1_000;
     format!(
         "{uid}  {lab}  {backend}  {quorum}, nodes up {up}/{nodes}, \
          groups online {online}/{groups}, for {seconds} s\n"
@@ -196,7 +199,8 @@ pub(crate) fn up(
     }: &Status,
     took: Duration,
 ) -> String {
-    let (nodes, seconds) = (nodes.len(), took.as_secs_f64());
+    let nodes = nodes.len();
+    let seconds = took.as_secs_f64();
     let state = if status.quorate { "quorate" } else { "started" };
     format!("{lab} is up: {nodes} nodes, {state} after {seconds:.2} s ({uid})\n\n")
         + &machine_table::render(status)
@@ -247,7 +251,9 @@ pub(crate) fn cluster(status: &Status) -> String {
 }
 
 fn node(node: &NodeStatus) -> String {
-    let (name, state, machine) = (&node.name, or_dash(node.state), node.machine);
+    let name = &node.name;
+    let state = or_dash(node.state);
+    let machine = node.machine;
     let process = node
         .process
         .map_or_else(String::new, |pid| format!("process {pid}"));

@@ -49,7 +49,8 @@ fn serve(up: &Up, lab: Lab, folder: &Folder) -> anyhow::Result<Call> {
     )?;
     let mut server = Server::of_simulated(&mut session, seed).map_err(Error::msg)?;
     check_start(up, &mut session)?;
-    let (lab, (calls, received)) = (session.lab(), mpsc::channel());
+    let lab = session.lab();
+    let (calls, received) = mpsc::channel();
     let _lock = folder
         .create()
         .and_then(|()| folder.claim(&lab.name, &lab.text))
@@ -107,7 +108,8 @@ fn pace(
     speed: u32,
     calls: &Receiver<Call>,
 ) -> Call {
-    let (mut last, mut recorder) = (Instant::now(), Recorder::default());
+    let mut last = Instant::now();
+    let mut recorder = Recorder::default();
     loop {
         let call = calls.recv_timeout(TICK);
         // A lab that is too large for its speed falls behind the clock, and still answers.

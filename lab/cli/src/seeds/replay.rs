@@ -120,10 +120,8 @@ impl Replay {
     }
 
     fn on_processes(&self, (file, lab): (&Path, &Lab), backend: Backend) -> anyhow::Result<Exit> {
-        let (seed, length) = (
-            run::seed(lab, self.seed),
-            Schedule::length(lab, self.length),
-        );
+        let seed = run::seed(lab, self.seed);
+        let length = Schedule::length(lab, self.length);
         let only = self.only.as_ref().map(|it| it.0.as_slice());
         let mut lab = lab.clone();
         if let Some(folder) = &self.crash_state {

@@ -175,7 +175,9 @@ impl Drawer<'_> {
     fn steps_of(&mut self, random: &RandomFaults) -> Vec<Step> {
         let now = |session: &sim::Session| -> Timestamp { session.world().now() };
         let began = now(&self.session);
-        let (mut steps, mut last, mut healed) = (Vec::new(), began, began);
+        let mut steps = Vec::new();
+        let mut last = began;
+        let mut healed = began;
         let mut drawing = self.session.begin_drawing(random);
         while !drawing.is_over(now(&self.session)) {
             self.session.run_to(drawing.deadline());

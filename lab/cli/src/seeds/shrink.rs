@@ -125,7 +125,8 @@ impl Shrink {
             left_out: lab.and_then(|it| LeftOut::of(it, true)),
             ..Found::default()
         };
-        let (watched, all) = (io::stderr().is_terminal(), Vec::from_iter(1..=found.all));
+        let watched = io::stderr().is_terminal();
+        let all = Vec::from_iter(1..=found.all);
         let Ok(reduced) = reduce::<Infallible>(&all, 1, |acts| {
             found.runs += 1;
             let failures = Vec::from_iter(run_caught(&whole.only(acts)).failure);
@@ -182,7 +183,8 @@ impl Shrink {
             acts.len()
         );
         let rule = failure.invariant.as_deref().unwrap_or("-");
-        let (kind, at) = (failure.kind.label(), failure.at.0);
+        let kind = failure.kind.label();
+        let at = failure.at.0;
         text += &format!("failed ({kind}, {rule}) at {at:.3} ms: {}\n", failure.what);
         if let Some((failed, runs)) = found.reproduced {
             text += &format!("{failed} of {runs} runs with these acts failed\n");

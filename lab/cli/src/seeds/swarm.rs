@@ -115,7 +115,8 @@ impl Attack {
         let mut argv = vec!["swarm".to_owned()];
         argv.extend(file.map(|it| it.display().to_string()));
         argv.extend(self.variables.shown());
-        let (seeds, first) = (self.seeds.to_string(), self.first_seed.to_string());
+        let seeds = self.seeds.to_string();
+        let first = self.first_seed.to_string();
         argv.extend(["--seeds", &seeds, "--first-seed", &first].map(str::to_owned));
         argv.extend(self.options());
         argv
@@ -229,7 +230,8 @@ impl Swarm {
         else {
             return Ok((nothing, Some(journal)));
         };
-        let (next, seeds) = (tally.next, tally.seeds);
+        let next = tally.next;
+        let seeds = tally.seeds;
         output::error(&format!(
             "going on at seed {next}, with {seeds} seeds done before"
         ));

@@ -281,7 +281,8 @@ impl Run {
     }
 
     fn rehearse(&self) -> anyhow::Result<Exit> {
-        let (suite, format) = (&self.suite, self.style().format().printed());
+        let suite = &self.suite;
+        let format = self.style().format().printed();
         match suite.chosen().as_slice() {
             _ if list(&suite.choice.selection()).is_empty() => nothing(&suite.choice),
             [Chosen::Real(name)] => {

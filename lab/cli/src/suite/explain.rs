@@ -94,8 +94,9 @@ impl Explanation {
 
 impl Explain {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
-        let (reference, mut found, mut unknown) =
-            (Reference::parse(REFERENCE)?, Vec::new(), Vec::new());
+        let reference = Reference::parse(REFERENCE)?;
+        let mut found = Vec::new();
+        let mut unknown = Vec::new();
         for topic in topics::of(&self.topic.join(" ")) {
             let explained = explain(&topic, &reference);
             if let (Topic::Word(_, word), true) = (topic, explained.is_empty()) {

@@ -58,7 +58,8 @@ pub(crate) fn run(
     (format, page, folder): (Format, Option<&Path>, Option<&Path>),
 ) -> anyhow::Result<Exit> {
     let earlier = flags.compare.as_deref().map(read_times).transpose()?;
-    let (mut running, mut ended) = (None, None);
+    let mut running = None;
+    let mut ended = None;
     let exit = Contact::during("run", folder, |contact| {
         contact.begin()?;
         let Some(mut cluster) = name.find()? else {
@@ -132,7 +133,8 @@ fn print_preview(preview: &Preview, format: Format) -> anyhow::Result<()> {
 
 /// Plays the plan, and adds what `why` finds to a step that has failed.
 fn play(test: Test, cluster: &RealCluster, contact: &mut Contact) -> anyhow::Result<Record> {
-    let (mut began, secrets) = (Instant::now(), Secrets::of(cluster));
+    let mut began = Instant::now();
+    let secrets = Secrets::of(cluster);
     let mut progress = |it: &Step| {
         if matches!(it.step, StepType::Fault | StepType::Do) {
             began = Instant::now();
@@ -268,7 +270,8 @@ fn consent(preview: &Preview, cluster: &str, flags: &RealFlags) -> Result<(), St
 
 /// Returns what `why` finds in the logs since a step `began`.
 fn explain(cluster: &RealCluster, began: Instant, contact: &mut Contact) -> Vec<String> {
-    let (mut nodes, mut reader) = (contact.connect(cluster), logs::Reader::default());
+    let mut nodes = contact.connect(cluster);
+    let mut reader = logs::Reader::default();
     contact.gather_logs(
         &mut nodes,
         cluster,
@@ -296,7 +299,8 @@ fn explain(cluster: &RealCluster, began: Instant, contact: &mut Contact) -> Vec<
 }
 
 fn write(record: &Record, page: Option<&Path>, folder: Option<&Path>) -> anyhow::Result<()> {
-    let (json, html) = (output::json(record)?, record.html());
+    let json = output::json(record)?;
+    let html = record.html();
     let of_step = |it: &RecordedStep| Case {
         detail: Some(it.lines().join("\n")).filter(|it| !it.is_empty()),
         ..case::of_step(&it.step)

@@ -142,7 +142,8 @@ pub(super) fn show(
     output::error("rehearsing the cases in the simulator");
     let is_dry_run = dry_run.is_some();
     let (selection, timeout) = dry_run.unwrap_or((Selection::default(), TIMEOUT));
-    let (mut document, cases) = (survey.document(), plan(&survey, selection, timeout));
+    let mut document = survey.document();
+    let cases = plan(&survey, selection, timeout);
     let whole = total(&cases);
     document["forecast"] = json!({
         "seconds": whole.duration.as_secs(),
@@ -172,7 +173,8 @@ pub(super) fn doctor(
     let mut health = None;
     let (mut findings, survey) = match name.locate()? {
         Ok(Some(cluster)) => {
-            let (began, collecting) = (Instant::now(), Collecting::start(&cluster));
+            let began = Instant::now();
+            let collecting = Collecting::start(&cluster);
             let (mut findings, survey) = real_cluster::diagnose(&cluster);
             // A node that hangs must not delay its diagnosis.
             let timeout = if survey.is_some() {

@@ -46,7 +46,8 @@ fn with_function<T>(
     name: &str,
     work: impl for<'js> FnOnce(&Ctx<'js>, Function<'js>) -> rquickjs::Result<T>,
 ) -> anyhow::Result<T> {
-    let (mut resolver, mut loader) = (BuiltinResolver::default(), BuiltinLoader::default());
+    let mut resolver = BuiltinResolver::default();
+    let mut loader = BuiltinLoader::default();
     for (name, source) in html::modules() {
         resolver.add_module(name.clone());
         loader.add_module(name, source);

@@ -78,7 +78,8 @@ fn annotation(finding: &Annotation, here: &Path, root: &Path) -> String {
         let file = property(&file.to_string_lossy());
         format!("file={file},line={line},col={column},")
     });
-    let (place, title) = (place.unwrap_or_default(), property(&finding.title));
+    let place = place.unwrap_or_default();
+    let title = property(&finding.title);
     format!(
         "::{word} {place}title={title}::{}\n",
         data(&finding.message)

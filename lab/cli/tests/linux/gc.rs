@@ -15,13 +15,12 @@ const LAB: &str = "0000000000000000000000ABCD";
 /// `containers` the engine refuses to list them.
 fn gc(containers: Option<Vec<Value>>) -> (i32, Vec<String>) {
     let folder = tempfile::tempdir().unwrap();
-    let (socket, recorded) = (
-        folder.path().join("engine"),
-        folder.path().join("looksalive/images"),
-    );
+    let socket = folder.path().join("engine");
+    let recorded = folder.path().join("looksalive/images");
     fs::create_dir_all(&recorded).unwrap();
     fs::write(recorded.join("looksalive:old"), "").unwrap();
-    let (listener, deleted) = (UnixListener::bind(&socket).unwrap(), Arc::default());
+    let listener = UnixListener::bind(&socket).unwrap();
+    let deleted = Arc::default();
     let shared = Arc::clone(&deleted);
     std::thread::spawn(move || {
         for stream in listener.incoming() {
@@ -41,7 +40,8 @@ fn answer(mut stream: &UnixStream, containers: Option<&[Value]>, deleted: &Mutex
     let lines = BufReader::new(stream).lines().map(Result::unwrap);
     let head: Vec<String> = lines.take_while(|it| !it.is_empty()).collect();
     let argv: Vec<&str> = head[0].split([' ', '?']).collect();
-    let (path, mut deleted) = (argv[1], deleted.lock().unwrap());
+    let path = argv[1];
+    let mut deleted = deleted.lock().unwrap();
     let (status, body) = match containers {
         _ if argv[0] == "DELETE" => {
             let name = path
@@ -63,7 +63,8 @@ fn answer(mut stream: &UnixStream, containers: Option<&[Value]>, deleted: &Mutex
         }
         None => (500, json!({ "message": "no" })),
     };
-    let (body, close) = (body.to_string(), "Connection: close");
+    let body = body.to_string();
+    let close = "Connection: close";
     let length = body.len();
     let _gone = write!(
         stream,

@@ -94,10 +94,8 @@ fn compare_drawing(line: &str, folder: &Path, (page, source): (&Path, &str)) {
     let mut words = line.split(' ').skip_while(|it| *it != "--svg");
     let name = words.nth(1);
     if let Some(name) = name.filter(|it| source.contains(&format!("]({it})"))) {
-        let (drawn, shown) = (
-            fs::read(folder.join(name)).unwrap(),
-            page.with_file_name(name),
-        );
+        let drawn = fs::read(folder.join(name)).unwrap();
+        let shown = page.with_file_name(name);
         if std::env::var_os("UPDATE_GOLDEN").is_some() {
             fs::write(&shown, &drawn).unwrap();
         }
@@ -133,7 +131,8 @@ fn a_line_that_is_not_printed_or_out_of_order_is_found() {
 
 #[test]
 fn whole_labs_pass_and_commands_print_what_is_shown() {
-    let (mut labs, mut commands) = (0, 0);
+    let mut labs = 0;
+    let mut commands = 0;
     for (page, blocks) in pages() {
         let folder = tempfile::tempdir().unwrap();
         let source = fs::read_to_string(&page).unwrap();

@@ -34,7 +34,8 @@ impl Draft {
     fn subnet(&self, network: &str) -> Option<Subnet> {
         let text = self.0.get(&["networks", network, "subnet"])?;
         let (base, bits) = text.split_once('/')?;
-        let (base, hosts) = (number(base)?, u32::MAX.checked_shr(bits.parse().ok()?)?);
+        let base = number(base)?;
+        let hosts = u32::MAX.checked_shr(bits.parse().ok()?)?;
         Some(base..=base | hosts)
     }
 

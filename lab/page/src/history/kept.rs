@@ -48,7 +48,8 @@ impl Kept {
     fn latest(&self, request: &RunRequest, moment: Option<f64>) -> Option<Replay> {
         let origin = Origin::of(request);
         let fits = |it: &&Replay| {
-            let (done, next) = (it.done.len(), request.acts.get(it.done.len()));
+            let done = it.done.len();
+            let next = request.acts.get(it.done.len());
             let is_in_time = match next.map_or(moment, |act| act.at) {
                 Some(at) => done == 0 || millis(it.session.world().now()) <= at,
                 None => !it.is_advanced,
@@ -161,7 +162,8 @@ scenario:
 
     #[test]
     fn kept_labs_answer_as_fresh_ones() {
-        let (starts, kept) = (starts(), Kept::new());
+        let starts = starts();
+        let kept = Kept::new();
         for seed in 0..test_depth::choose(2, 10) {
             let mut rng = Rng::new(seed, 0);
             let mut request = starts[usize::try_from(seed).unwrap() % starts.len()].clone();
@@ -181,7 +183,8 @@ scenario:
 
     #[test]
     fn the_start_and_the_latest_states_of_a_history_are_kept() {
-        let ([mut request, ..], kept) = (starts(), Kept::new());
+        let [mut request, ..] = starts();
+        let kept = Kept::new();
         for _ in 0..6 {
             request.acts.push(act(&operation("move-group"), 0));
             play(&kept, &request, None);

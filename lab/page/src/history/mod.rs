@@ -99,7 +99,8 @@ impl Replay {
 
     /// Lets time pass up to a moment, or else until the cluster has settled.
     pub(crate) fn advance(&mut self, to: Option<f64>, watch: &mut Watch<'_>) -> Result<(), String> {
-        let (history, session) = (&mut self.history, &mut *self.session);
+        let history = &mut self.history;
+        let session = &mut *self.session;
         let watcher = &mut |world: &dyn Backend| watch.look(&mut self.recorder, world);
         match (to, self.rests_at) {
             (Some(to), _) => {
@@ -118,7 +119,8 @@ impl Replay {
 
     /// Carries an action out now.
     pub(crate) fn perform(&mut self, act: &Act, watch: &mut Watch<'_>) -> Result<(), String> {
-        let (began, steps) = (self.session.world().now(), act.steps(&self.session)?);
+        let began = self.session.world().now();
+        let steps = act.steps(&self.session)?;
         if began + act.wait() > Timestamp::ZERO + LENGTH_MAX {
             return Err(format!(
                 "a lab in the console runs for at most {}; undo a wait, or start it again",
@@ -164,7 +166,8 @@ impl Replay {
 
     /// Ends the run.
     pub(crate) fn into_recording(mut self, request: &RunRequest) -> Result<Recording, String> {
-        let (outcomes, session) = (self.outcomes(), &mut *self.session);
+        let outcomes = self.outcomes();
+        let session = &mut *self.session;
         let ticket = self.history.ticket().map(|it| it.describe(session, false));
         let mut clients = self.history.timelines(session);
         if ticket.is_some() {

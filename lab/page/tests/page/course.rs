@@ -196,7 +196,8 @@ fn properties_have_the_values_that_are_in_effect() {
 
 #[test]
 fn a_run_that_notes_its_polls_is_the_same_run() {
-    let (recording, lab) = (recording(LESSONS[1]), page::course::lesson("2").unwrap());
+    let recording = recording(LESSONS[1]);
+    let lab = page::course::lesson("2").unwrap();
     let mut session = sim::open(lab, sim::Options::new(1)).unwrap();
     let report = lab_player::play_watched(&mut session, 1, &mut |_| {}, &mut |_| true);
     assert_eq!(recording["report"]["trace"], report.trace);

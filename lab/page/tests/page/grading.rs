@@ -116,7 +116,8 @@ fn every_ticket_is_graded_by_what_its_clients_get() {
     for ticket in test_depth::sample(5, labs(&TICKETS)) {
         let good = repaired(&ticket);
         let seen = good.snapshot();
-        let (first, last) = (roles(&seen)[0], *roles(&seen).last().unwrap());
+        let first = roles(&seen)[0];
+        let last = *roles(&seen).last().unwrap();
         let check = |what: &str, is_solved: bool, change: &dyn Fn(&mut Managed)| {
             let mut lab = good.clone();
             change(&mut lab);

@@ -107,10 +107,8 @@ fn released_shards_are_compared_with_a_run_of_their_cases() {
 #[test]
 fn a_known_failure_from_a_file_of_windows_never_reads_as_passed() {
     let folder = tempfile::tempdir().unwrap();
-    let (path, list) = (
-        folder.path().to_str().unwrap(),
-        folder.path().join("known.txt"),
-    );
+    let path = folder.path().to_str().unwrap();
+    let list = folder.path().join("known.txt");
     let lines = format!("\u{feff}{CASE}: <b>für später\r\n");
     let utf16 = lines.encode_utf16().flat_map(u16::to_le_bytes);
     fs::write(&list, Vec::from_iter(utf16)).unwrap();
@@ -128,7 +126,8 @@ fn a_known_failure_from_a_file_of_windows_never_reads_as_passed() {
         "{printed}"
     );
     let read = |name| fs::read_to_string(folder.path().join(name)).unwrap();
-    let (page, xml) = (read("report.html"), read("junit.xml"));
+    let page = read("report.html");
+    let xml = read("junit.xml");
     assert!(page.contains("failed 1 of 1 case, only as known") && page.contains("data-health"));
     assert!(!page.contains("<i>gone") && !page.contains("<b>für"));
     assert!(

@@ -210,7 +210,8 @@ RetryPeriodOnFailure : {retry}
 "
         );
         let output = import(&listing, &[]);
-        let (lab, printed) = (text(&output.stdout), text(&output.stderr));
+        let lab = text(&output.stdout);
+        let printed = text(&output.stderr);
         assert_eq!(output.status.code(), Some(0), "{printed}");
         assert!(lab.contains("property: RestartPeriod"), "{lab}");
         let played = with_input("run", &lab, &["/dev/stdin"]);
@@ -334,7 +335,8 @@ fn each_audit_of_the_fixtures_ends_as_its_head_says() {
 fn a_file_is_written_in_utf_8_and_replaced_only_by_force() {
     let folder = tempfile::tempdir().expect("there is room");
     let file = folder.path().join("test.lab.yaml");
-    let (path, listing) = (file.to_str().unwrap(), TABLES.replace("Berlin)", "Zürich)"));
+    let path = file.to_str().unwrap();
+    let listing = TABLES.replace("Berlin)", "Zürich)");
     let output = import(&listing, &["--test-plan", "-o", path]);
     let printed = text(&output.stderr);
     assert!(

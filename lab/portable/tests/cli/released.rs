@@ -30,11 +30,13 @@ fn meaning(path: &Path) -> String {
 }
 
 fn assert_fix_changes_nothing(path: &Path) {
-    let (before, fix) = (meaning(path), ["check", "--fix", path.to_str().unwrap()]);
+    let before = meaning(path);
+    let fix = ["check", "--fix", path.to_str().unwrap()];
     let output = looksalive(&fix);
     assert!(output.status.success(), "{}", text(&output.stderr));
     assert!(meaning(path) == before, "{path:?}");
-    let (fixed, again) = (fs::read(path).unwrap(), text(&looksalive(&fix).stderr));
+    let fixed = fs::read(path).unwrap();
+    let again = text(&looksalive(&fix).stderr);
     assert!(
         !again.contains("upgrade") && fs::read(path).unwrap() == fixed,
         "{again}"

@@ -93,7 +93,8 @@ fn a_shard_that_was_killed_goes_on_where_it_was() {
     let output = looksalive(&arguments);
     let document = json(&output);
     assert_eq!(document["seeds"], 200);
-    let (played, next) = (seeds(&document), before + 1);
+    let played = seeds(&document);
+    let next = before + 1;
     // None is played twice, and none is left out.
     assert_eq!(played, (next..=200).collect::<Vec<_>>());
     let printed = text(&output.stderr);
@@ -163,7 +164,8 @@ fn finished_suite_runs_again_and_resumed_one_names_older_results() {
 
 /// Runs one of four shards, and writes a failure into its result if it shall have one.
 fn shard(folder: &Path, place: u64, fails: bool) {
-    let (shard, path) = (format!("{place}/4"), folder.to_str().expect("it is text"));
+    let shard = format!("{place}/4");
+    let path = folder.to_str().expect("it is text");
     let arguments = [&SWARM[..], &["--shard", &shard, "--report", path]].concat();
     assert_eq!(looksalive(&arguments).status.code(), Some(0));
     if fails {

@@ -270,7 +270,9 @@ const CHECKS: [Check; 24] = [
 #[must_use]
 pub fn advice(snapshot: &Snapshot) -> Vec<Advice> {
     let run = |(check, error, text, source, run): Check| {
-        let (check, text, source) = (check.to_owned(), text.to_owned(), source.to_owned());
+        let check = check.to_owned();
+        let text = text.to_owned();
+        let source = source.to_owned();
         let (objects, targets) = Object::split(run(snapshot)?);
         Some(Advice {
             objects,

@@ -113,7 +113,8 @@ impl LabState {
 
     /// Logs a notice of a node's cluster service.
     pub fn log_service_notice(&mut self, at: Timestamp, node: NodeId, notice: Notice) {
-        let (witness, doubts) = (self.plan.settings.witness, &mut self.doubts);
+        let witness = self.plan.settings.witness;
+        let doubts = &mut self.doubts;
         match notice {
             Notice::PeerLost { peer, last_heard } => {
                 if let Some(killed) = doubts.killed.remove(&peer).filter(|it| *it >= last_heard) {

@@ -93,7 +93,8 @@ pub fn lift_network_rules(lab: &mut dyn Backend, rules: &[net::Rule]) {
 /// Undoes everything that the faults with this id did.
 pub fn heal(lab: &mut dyn Backend, id: FaultId) {
     lab.record(WorldEvent::Healed(id));
-    let (clocks, state) = (lab.clocks(), lab.state_mut());
+    let clocks = lab.clocks();
+    let state = lab.state_mut();
     state.outside.names_mut().heal(id, clocks);
     state.outside.products_mut().heal(id);
     state.disk_paths.heal(id);

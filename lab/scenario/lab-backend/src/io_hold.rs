@@ -14,7 +14,8 @@ use crate::log::{HoldEvent, WorldEvent};
 
 /// Begins and ends holds after a change of paths or power, and when a timer is due.
 pub(crate) fn update(lab: &mut dyn Backend) {
-    let (now, state) = (lab.now(), lab.state_mut());
+    let now = lab.now();
+    let state = lab.state_mut();
     let mut events = Vec::new();
     for disk in &state.plan.disks {
         let Some(hold) = state.plan.arrays.get(disk.array).and_then(|it| it.io_hold) else {
@@ -49,6 +50,8 @@ pub(crate) fn update(lab: &mut dyn Backend) {
 pub fn update_paths(lab: &mut dyn Backend) {
     update(lab);
     apply(lab, FaultCommand::UpdatePaths);
-    let (now, awake, state) = (lab.now(), lab.awake(), lab.state_mut());
+    let now = lab.now();
+    let awake = lab.awake();
+    let state = lab.state_mut();
     state.shares.refresh(now, awake, &state.networks);
 }

@@ -59,7 +59,8 @@ fn go_off(lab: &mut dyn Backend, node: NodeId, how: WorldEvent) {
 
 /// Powers a machine on; it boots, and its cluster service starts.
 pub fn power_on(lab: &mut dyn Backend, node: NodeId) {
-    let (now, boot_time) = (lab.now(), lab.plan.times.boot);
+    let now = lab.now();
+    let boot_time = lab.plan.times.boot;
     let Some(machine) = lab.state_mut().machine_mut(node) else {
         return;
     };
@@ -202,7 +203,8 @@ fn bug_check(lab: &mut dyn Backend, node: NodeId) {
 
 /// Applies HangRecoveryAction: nothing, a log entry, a bug check, or killing the service.
 fn recover_from_hang(lab: &mut dyn Backend, node: NodeId) -> Result<(), Unable> {
-    let (recovery, now) = (hang_policy(lab, node).recovery, lab.now());
+    let recovery = hang_policy(lab, node).recovery;
+    let now = lab.now();
     let event = match recovery {
         HangRecovery::Nothing => return Ok(()),
         HangRecovery::Log => ServiceEvent::ServiceHung,
@@ -233,7 +235,8 @@ pub fn service_ended(lab: &mut dyn Backend, node: NodeId, halted: Option<HaltRea
     let Some(machine) = lab.state_mut().machine_mut(node) else {
         return;
     };
-    let (restart, reboots) = (machine.service_restart, machine.reboots);
+    let restart = machine.service_restart;
+    let reboots = machine.reboots;
     if halted == Some(HaltReason::HostNotEnded) {
         bug_check(lab, node);
         // Add the service's restart delay to the boot time. The delay stands in for the time that

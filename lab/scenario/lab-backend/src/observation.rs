@@ -102,8 +102,10 @@ impl Observation {
     /// Observes all nodes, groups, resources and disks.
     #[must_use]
     pub fn of(world: &dyn Backend) -> Self {
-        let (observer, plan) = (Observer::of(world), &world.plan);
-        let (groups, resources) = (plan.model.groups.keys(), plan.model.resources.keys());
+        let observer = Observer::of(world);
+        let plan = &world.plan;
+        let groups = plan.model.groups.keys();
+        let resources = plan.model.resources.keys();
         Self {
             at: world.now(),
             nodes: plan
@@ -232,7 +234,8 @@ pub fn authority(world: &dyn Backend) -> Option<&NodeSnapshot> {
 }
 
 fn see_node(observer: &Observer<'_>, node: NodeId) -> NodeSeen {
-    let (run_state, snapshots) = (observer.world.run_state(node), &observer.snapshots);
+    let run_state = observer.world.run_state(node);
+    let snapshots = &observer.snapshots;
     let snapshot = snapshots.iter().find(|snapshot| snapshot.node == node);
     let counted_in = |it: &&&NodeSnapshot| {
         is_active(it) && it.view.is_some_and(|(_, members)| members.contains(node))
@@ -267,7 +270,8 @@ fn see_resource(
     resource: ResourceId,
 ) -> ResourceSeen {
     let mut seen = ResourceSeen::default();
-    let (really, is_hosted) = (really_on(world, resource), is_hosted(world, resource));
+    let really = really_on(world, resource);
+    let is_hosted = is_hosted(world, resource);
     let has_ended = |node| world.outside.products().is_failing(node, resource);
     for snapshot in snapshots {
         let believed = snapshot.running.get(&resource).copied().unwrap_or_default();
@@ -328,7 +332,8 @@ fn has_no_service(world: &dyn Backend, node: NodeId) -> bool {
 }
 
 fn see_group(observer: &Observer<'_>, group: GroupId) -> GroupSeen {
-    let (world, model) = (observer.world, &observer.world.plan.model);
+    let world = observer.world;
+    let model = &observer.world.plan.model;
     let members = model
         .of_group(group)
         .map(|(id, _)| (id, observer.resource(id)));

@@ -51,7 +51,8 @@ fn update(world: &mut dyn Backend) {
         io_hold::update_paths(world);
     }
     for (node, resource, event) in effects.events {
-        let (now, notice) = (world.now(), Notice::OfProduct { resource, event });
+        let now = world.now();
+        let notice = Notice::OfProduct { resource, event };
         world.untouched_state_mut().log_notice(now, node, notice);
     }
     world.check(&Change::Products);
@@ -86,7 +87,8 @@ fn effects_of_update(world: &dyn Backend, now: Timestamp, products: &mut Product
 /// Schedules a wake-up for `deadline`, unless an earlier one is pending: waking early is cheaper
 /// than rescheduling at each update.
 fn wake_at(world: &mut dyn Backend, deadline: Option<Timestamp>) {
-    let (now, any) = (world.now(), world.plan.all().first());
+    let now = world.now();
+    let any = world.plan.all().first();
     let armed = world.products_wake_at.filter(|it| *it > now);
     if let Some((at, node)) = deadline
         .zip(any)

@@ -150,7 +150,8 @@ pub fn resource(
     resource: ResourceId,
 ) -> Result<(), OutageReason> {
     let names = &world.plan.names;
-    let (name, on) = (|| names.of_resource(resource), || names.of_node(node));
+    let name = || names.of_resource(resource);
+    let on = || names.of_node(node);
     let service = Service {
         plan: &world.plan,
         node,
@@ -287,7 +288,8 @@ fn check_members(
     group: GroupId,
     is_needed: &dyn Fn(ResourceId) -> bool,
 ) -> Result<(), OutageReason> {
-    let (model, names) = (&world.plan.model, &world.plan.names);
+    let model = &world.plan.model;
+    let names = &world.plan.names;
     let needed = || model.of_group(group).filter(|(id, _)| is_needed(*id));
     let has_guest = needed().any(|(_, it)| it.kind().is_machine());
     let state = |id| world.snapshot(node)?.running.get(&id).copied();

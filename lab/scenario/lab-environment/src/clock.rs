@@ -83,7 +83,8 @@ mod tests {
 
     #[test]
     fn a_wall_clock_that_is_set_forward_moves_no_deadline() {
-        let (at, clock) = (Timestamp(5_000_000), Clock::default());
+        let at = Timestamp(5_000_000);
+        let clock = Clock::default();
         let ahead = Clock {
             jump_millis: 3_600_000,
             ..clock

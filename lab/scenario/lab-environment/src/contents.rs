@@ -283,9 +283,8 @@ mod tests {
                 }
                 Some(bytes)
             };
-            let (read, write) = (&read, |piece: &Piece| {
-                pieces.borrow_mut().push(piece.clone())
-            });
+            let read = &read;
+            let write = |piece: &Piece| pieces.borrow_mut().push(piece.clone());
             test(Contents { block_bytes, read }, &write);
         }
     }

@@ -60,7 +60,8 @@ fn resolve(file: &AcceptanceFile, decoder: &mut Decoder<'_>) -> Option<Acceptanc
         decoder.sink.error(Rule::BadValue, version.span, message);
     }
     let mut text = |it: Option<&At<Text>>| {
-        let (words, span) = (it?.value.0.trim(), it?.span);
+        let words = it?.value.0.trim();
+        let span = it?.span;
         if words.is_empty() {
             decoder
                 .sink

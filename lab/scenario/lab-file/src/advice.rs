@@ -25,7 +25,8 @@ impl Checked {
 
     fn needs_commands(&self, lab: &Lab, backend: BackendKind) -> Option<String> {
         let workload = lab.workloads.iter().find(|it| it.commands.is_some())?;
-        let (file, name) = (self.source.name(), &workload.name);
+        let file = self.source.name();
+        let name = &workload.name;
         (backend == BackendKind::Sim).then(|| {
             format!("{file}: backend `sim` cannot run workload `{name}`, so a run is inconclusive")
         })
@@ -54,15 +55,16 @@ impl Checked {
             (!is_live && lab.report.asks_for_capture).then(|| "`report.keep.pcap`".to_owned()),
         ];
         let keys = joined(keys.into_iter().chain(ignored_software(lab, backend)), ", ")?;
-        let (file, backend) = (self.source.name(), backend.label());
+        let file = self.source.name();
+        let backend = backend.label();
         Some(format!("{file}: backend `{backend}` ignores {keys}"))
     }
 }
 
 /// Returns the keys for the user's own software that the lab sets and the backend ignores.
 fn ignored_software(lab: &Lab, backend: BackendKind) -> [Option<String>; 21] {
-    let (no_containers, no_programs) =
-        (backend != BackendKind::Docker, backend == BackendKind::Sim);
+    let no_containers = backend != BackendKind::Docker;
+    let no_programs = backend == BackendKind::Sim;
     let node = |has: fn(&Software) -> bool| lab.nodes.iter().any(|it| has(&it.software));
     let resource = |property| lab.values_of(property).next().is_some();
     let has_env = node(|it| !it.environment.is_empty()) || resource(Hosted::ENVIRONMENT);

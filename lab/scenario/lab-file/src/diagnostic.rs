@@ -130,7 +130,8 @@ impl Sink {
     /// it is a warning and the span already has an error, or if the span lies within a
     /// `Rule::Generation` error (a feature that the lab's Windows Server release lacks).
     pub(crate) fn refine(&mut self, finding: Diagnostic) {
-        let (span, is_error) = (finding.span, finding.severity == Severity::Error);
+        let span = finding.span;
+        let is_error = finding.severity == Severity::Error;
         let covers = |it: &Diagnostic| match it.rule {
             Rule::Generation => it.span.start <= span.start && span.end <= it.span.end,
             _ => it.span == span && !is_error,

@@ -254,7 +254,8 @@ pub fn check_path(path: &Path) -> io::Result<Checked> {
 /// # Errors
 /// As [`check_path`].
 pub fn check_path_with(path: &Path, overrides: &Overrides) -> io::Result<Checked> {
-    let (name, bytes) = (path.display().to_string(), read::bytes(path)?);
+    let name = path.display().to_string();
+    let bytes = read::bytes(path)?;
     Ok(check_read(&name, Home::Disk(path), &bytes, overrides))
 }
 

@@ -22,7 +22,8 @@ pub(crate) fn nearest_within<'c>(
 /// Returns the case-insensitive edit distance (optimal string alignment). If `from` is very long or
 /// the lengths differ greatly, returns the greater length instead.
 fn distance(from: &str, to: &str) -> usize {
-    let (one, other) = (from.chars().count(), to.chars().count());
+    let one = from.chars().count();
+    let other = to.chars().count();
     if one.abs_diff(other) > 8 || one > 64 {
         return one.max(other);
     }

@@ -121,7 +121,8 @@ impl<'a> Rounds<'a> {
     #[must_use]
     pub fn round(&self, round: Round, writing: Duration, lasts: Duration) -> Vec<Step> {
         let node = |fault, word| self.of_owner(fault, word, lasts);
-        let (burst, wait) = (|| self.burst(writing), || self.wait(lasts));
+        let burst = || self.burst(writing);
+        let wait = || self.wait(lasts);
         let power_off = || node(NodeFault::PowerOff, "power-off");
         let faults = match round {
             Round::PowerOff => vec![power_off(), wait()],
@@ -245,7 +246,8 @@ impl<'a> Rounds<'a> {
     /// Returns the steps that test crash states.
     #[must_use]
     pub fn crash_states(&self, states: CrashStates, check: Option<DrillCommand>) -> Vec<Step> {
-        let (role, within) = (self.name().to_owned(), self.within);
+        let role = self.name().to_owned();
+        let within = self.within;
         let text = match &states {
             CrashStates::Saved(folder) => {
                 format!("{role} recovers from the crash state {}", folder.display())
@@ -299,7 +301,8 @@ impl<'a> Rounds<'a> {
     }
 
     fn await_start(&self) -> Option<Step> {
-        let (role, within) = (self.role?.name.clone(), self.within);
+        let role = self.role?.name.clone();
+        let within = self.within;
         let text = format!("a program of {role} starts within {}", span_text(within));
         Some(self.step(
             text,
@@ -308,7 +311,8 @@ impl<'a> Rounds<'a> {
     }
 
     fn await_machines(&self) -> Option<Step> {
-        let (names, within) = (self.machines.to_vec(), self.within);
+        let names = self.machines.to_vec();
+        let within = self.within;
         let text = format!("{} healthy within {}", names.join(", "), span_text(within));
         (!names.is_empty()).then(|| {
             self.step(
@@ -319,10 +323,8 @@ impl<'a> Rounds<'a> {
     }
 
     fn power_off_all(&self, lasts: Duration) -> Step {
-        let (nodes, fault) = (
-            named(self.machines).unwrap_or(Selector::All),
-            NodeFault::PowerOff,
-        );
+        let nodes = named(self.machines).unwrap_or(Selector::All);
+        let fault = NodeFault::PowerOff;
         self.fault(
             &format!("node: {nodes}, do: power-off"),
             FaultKind::Node { nodes, fault },
@@ -337,7 +339,8 @@ impl<'a> Rounds<'a> {
     }
 
     fn kill_service(&self) -> Step {
-        let (nodes, fault) = (self.owner(), NodeFault::KillService);
+        let nodes = self.owner();
+        let fault = NodeFault::KillService;
         let keys = format!("node: {nodes}, do: kill-service");
         self.fault(&keys, FaultKind::Node { nodes, fault }, None)
     }
@@ -355,7 +358,8 @@ impl<'a> Rounds<'a> {
     }
 
     fn kill_program(&self) -> Option<Step> {
-        let (group, resource) = (self.name().to_owned(), self.program()?.to_owned());
+        let group = self.name().to_owned();
+        let resource = self.program()?.to_owned();
         let keys = format!("resource: {group}/{resource}, do: fail");
         let kind = FaultKind::Resource {
             group,
@@ -379,7 +383,8 @@ impl<'a> Rounds<'a> {
     fn of_disks(&self, fault: &LunFault, word: &str, lasts: Option<Duration>) -> Vec<Step> {
         let of_disk = |lun: &LunRef| {
             let keys = format!("lun: {lun}, do: {word}");
-            let (lun, fault) = (lun.clone(), fault.clone());
+            let lun = lun.clone();
+            let fault = fault.clone();
             self.fault(&keys, FaultKind::Lun { lun, fault }, lasts)
         };
         self.disks().into_iter().map(of_disk).collect()

@@ -28,7 +28,8 @@ pub(crate) fn override_defaults(root: &mut Node, overrides: &Overrides, sink: &m
             continue;
         };
         if let Some(default) = variable.child_mut("default") {
-            let (text, quoted) = (value.clone(), true);
+            let text = value.clone();
+            let quoted = true;
             default.value = Value::Scalar { text, quoted };
         }
     }

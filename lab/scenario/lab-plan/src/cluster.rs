@@ -223,7 +223,8 @@ fn network(place: u8, network: &model::Network) -> NetworkSettings {
 }
 
 fn set_times(settings: &mut Settings, cluster: &model::Cluster) {
-    let (times, given) = (&mut settings.regroup, cluster.regroup);
+    let times = &mut settings.regroup;
+    let given = cluster.regroup;
     times.halt = given.halt.unwrap_or(times.halt);
     times.early |= given.early;
     times.awaits_lost_owner = given.waits_for_lost_owner;

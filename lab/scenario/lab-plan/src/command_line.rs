@@ -8,8 +8,11 @@ use std::ops::Range;
 #[must_use]
 pub fn programs_in(line: &str) -> Vec<Range<usize>> {
     let is_plain = |it: char| it.is_alphanumeric() || "/._-+".contains(it);
-    let (mut found, mut quote, mut is_escaped) = (Vec::new(), None, false);
-    let (mut is_start, mut last) = (true, ' ');
+    let mut found = Vec::new();
+    let mut quote = None;
+    let mut is_escaped = false;
+    let mut is_start = true;
+    let mut last = ' ';
     for (place, character) in line.char_indices() {
         if is_start && !character.is_whitespace() {
             let rest = &line[place..];

@@ -63,10 +63,8 @@ impl Plan {
             return Some(Followed::Policies(groups));
         }
         self.names.follow(&self.model);
-        let (pools, replicated) = (
-            self.products.pools.clone(),
-            self.products.replicated.clone(),
-        );
+        let pools = self.products.pools.clone();
+        let replicated = self.products.replicated.clone();
         self.products = Arc::new(Products::of(&self.model, &self.names, pools, replicated));
         self.follow_settings(&Settings::read(hive));
         self.probes = Arc::new(self.probes.with_ports(&self.model, hive));

@@ -334,7 +334,8 @@ impl Plan {
     /// Returns [`Self::checkpoint`] with modified settings.
     #[must_use]
     pub fn checkpoint_with(&self, change: impl FnOnce(&mut Settings)) -> Checkpoint {
-        let (mut settings, mut hive) = (Settings::read(&self.hive), self.hive.clone());
+        let mut settings = Settings::read(&self.hive);
+        let mut hive = self.hive.clone();
         change(&mut settings);
         settings.write(&mut hive);
         Checkpoint::new(&hive, SETUP_TAG)

@@ -56,7 +56,8 @@ impl Names {
             ids: BTreeMap::new(),
         };
         PlanError::check_nodes(names.nodes.len())?;
-        let (networks, groups) = (names.networks.len(), names.groups.len());
+        let networks = names.networks.len();
+        let groups = names.groups.len();
         PlanError::check_count("networks", networks, limits::NETWORKS_MAX)?;
         PlanError::check_count("groups", groups, limits::GROUPS_MAX)?;
         PlanError::check_count("disks", names.disks.len(), usize::from(u16::MAX))?;
@@ -119,7 +120,8 @@ impl Names {
         }
         let mut has_changed = false;
         for (id, resource) in &model.resources {
-            let (place, group) = (usize::from(id.0), self.of_group(resource.group));
+            let place = usize::from(id.0);
+            let group = self.of_group(resource.group);
             if place >= self.resources.len() {
                 self.resources.resize(place + 1, Default::default());
             }

@@ -56,7 +56,8 @@ impl Probes {
             let port = hive
                 .dword(&key, PROBE_PORT)
                 .and_then(|it| u16::try_from(it).ok());
-            let (port, interval) = (port.unwrap_or(0), self.intervals.get(&network).copied());
+            let port = port.unwrap_or(0);
+            let interval = self.intervals.get(&network).copied();
             let needs_port = interval.is_some() && it.group != CORE_GROUP;
             (port > 0 || needs_port).then_some((*id, (port, interval)))
         };

@@ -14,7 +14,8 @@ pub(crate) fn disks(lab: &Lab, names: &Names) -> BTreeMap<DiskId, Replication<No
     let units = units.flat_map(|array| array.luns.iter().map(move |unit| (array, unit)));
     let planned = units.filter_map(|(array, unit)| {
         let it = unit.replication.as_ref()?;
-        let (array, lun) = (array.name.clone(), unit.name.clone());
+        let array = array.name.clone();
+        let lun = unit.name.clone();
         let settings = Replication {
             source: ids(&it.source),
             destination: ids(&it.destination),

@@ -142,7 +142,8 @@ fn located(mut external: model::External, lab: &Lab) -> model::External {
 }
 
 pub(crate) fn disks(lab: &Lab, names: &Names) -> Vec<Disk> {
-    let (mut disks, mut mounts) = (Vec::new(), mounts(lab));
+    let mut disks = Vec::new();
+    let mut mounts = mounts(lab);
     for (array, shelf) in lab.storage.iter().enumerate() {
         for (place, unit) in (0_u16..).zip(&shelf.luns) {
             let numbers = shelf.external.as_ref().map(|it| &it.numbers);

@@ -200,7 +200,8 @@ impl Record {
     fn note_early_fault(&mut self, backend: &dyn Backend) {
         let entries = backend.log.entries();
         let Some(from) = self.online_from else {
-            let (observer, target) = (Observer::of(backend), self.workload.target.as_ref());
+            let observer = Observer::of(backend);
+            let target = self.workload.target.as_ref();
             let is_online = match target
                 .and_then(|(group, name)| backend.plan.names.resource(group, name))
             {
@@ -220,7 +221,8 @@ impl Record {
     /// Notifies a `command` workload of failovers. After the scenario, starts the workload's final
     /// write and read once no more failover is expected.
     fn follow_failovers(&mut self, backend: &mut dyn Backend) {
-        let (now, entries) = (backend.now(), backend.log.entries());
+        let now = backend.now();
+        let entries = backend.log.entries();
         let failed_over = self
             .failovers
             .follow(&self.workload, entries, &backend.plan);

@@ -74,7 +74,8 @@ pub fn among<'e>(
     role: Option<GroupId>,
     outage: Range<Timestamp>,
 ) -> Duration {
-    let (times, mut periods) = (plan.times, Vec::new());
+    let times = plan.times;
+    let mut periods = Vec::new();
     let mut boots: BTreeMap<NodeId, Timestamp> = BTreeMap::new();
     let mut starting = BTreeMap::new();
     let own = |id| {
@@ -142,7 +143,8 @@ pub fn among<'e>(
 /// Returns how much time after `start` lies in at least one of the periods.
 fn covered(mut periods: Vec<(Timestamp, Timestamp)>, start: Timestamp) -> Duration {
     periods.sort();
-    let (mut sum, mut counted_to) = (Duration::ZERO, start);
+    let mut sum = Duration::ZERO;
+    let mut counted_to = start;
     for (from, to) in periods {
         sum += to.since(from.max(counted_to).min(to));
         counted_to = counted_to.max(to);

@@ -357,10 +357,8 @@ impl RunReport {
     #[must_use]
     pub fn skipped(&self) -> Option<String> {
         let count = |wanted: fn(&Step) -> bool| self.steps.iter().filter(|it| wanted(it)).count();
-        let (skipped, all) = (
-            self.skipped_expectations,
-            count(|it| it.step == StepType::Expect),
-        );
+        let skipped = self.skipped_expectations;
+        let all = count(|it| it.step == StepType::Expect);
         let expectations = format!("{skipped} of {all} expectations");
         match (
             skipped,

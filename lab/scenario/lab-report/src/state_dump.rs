@@ -66,7 +66,8 @@ impl StateDump {
             rows.get(subject).cloned().unwrap_or_else(|| "-".to_owned())
         };
         let changed = subjects.into_iter().filter_map(|subject| {
-            let (old, new) = (value(&before.rows, subject), value(&self.rows, subject));
+            let old = value(&before.rows, subject);
+            let new = value(&self.rows, subject);
             (old != new).then(|| format!("{subject}: {old} -> {new}"))
         });
         changed.collect()

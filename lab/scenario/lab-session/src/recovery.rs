@@ -59,7 +59,8 @@ impl Recovery {
         for node in world.plan.all().iter() {
             machines::power_on(world, node);
         }
-        let (now, interval) = (world.now(), POLL_INTERVAL * speed);
+        let now = world.now();
+        let interval = POLL_INTERVAL * speed;
         Self {
             interval,
             until: now + TIMEOUT * speed,

@@ -198,7 +198,8 @@ mod tests {
             ] {
                 assert_eq!(decode(&bytes), Ok(text.into()));
                 assert_eq!(decode_unicode(&bytes), (text.into(), None));
-                let (mut stream, mut output) = (Transcoder::new(&bytes), Vec::new());
+                let mut stream = Transcoder::new(&bytes);
+                let mut output = Vec::new();
                 bytes
                     .chunks(3)
                     .for_each(|it| stream.append(it, &mut output));

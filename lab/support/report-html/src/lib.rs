@@ -62,7 +62,9 @@ impl Page {
 
 impl Display for Page {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        let (title, verdict, tone) = (Text(&self.title), Text(&self.verdict.0), self.verdict.1);
+        let title = Text(&self.title);
+        let verdict = Text(&self.verdict.0);
+        let tone = self.verdict.1;
         write!(
             f,
             "<!doctype html>\n<html lang=en><meta charset=utf-8>\

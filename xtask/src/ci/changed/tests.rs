@@ -61,10 +61,8 @@ impl Checkout {
 
     /// Runs `storage`, which ends with this verdict unless it is interrupted.
     fn run(&self, meanwhile: impl Fn(), verdict: Option<Verdict>) {
-        let (stage, before) = (
-            &self.stages()[0],
-            Files::of_checkout(self.0.path()).unwrap(),
-        );
+        let stage = &self.stages()[0];
+        let before = Files::of_checkout(self.0.path()).unwrap();
         self.1.begin(stage, &before).unwrap();
         meanwhile();
         if let Some(verdict) = verdict {

@@ -79,7 +79,8 @@ impl Nvme {
             0 => (command.data_in_length, "--read --raw-binary"),
             length => (length, "--write"),
         };
-        let (opcode, namespace) = (command.opcode, self.identity.namespace);
+        let opcode = command.opcode;
+        let namespace = self.identity.namespace;
         let line = format!(
             "nvme io-passthru --opcode={opcode} --namespace-id={namespace} --cdw10={cdw10} \
              --cdw11={cdw11} --cdw12={cdw12} --data-len={length} {direction} \

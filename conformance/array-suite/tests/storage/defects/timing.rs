@@ -9,7 +9,8 @@ use crate::array::{Array, Nexus, options, pass};
 
 /// Runs with a time limit, and with a delay for each command, both in milliseconds.
 fn slow(limit: u64, delay: fn(&[Nexus], &[u8], &[u8]) -> u64) -> Vec<&'static str> {
-    let (array, (mut options, _folder)) = (Array::new("one"), options());
+    let array = Array::new("one");
+    let (mut options, _folder) = options();
     options.timing.limit = Duration::from_millis(limit);
     let delayed = move |paths: &[Nexus], cdb: &[u8], data: &[u8]| {
         sleep(Duration::from_millis(delay(paths, cdb, data)));
@@ -50,7 +51,8 @@ fn the_defence_is_too_slow() {
 #[test]
 fn a_reservation_expires_while_the_challenger_waits() {
     static LAST: Mutex<Option<Instant>> = Mutex::new(None);
-    let (array, (mut options, _folder)) = (Array::new("one"), options());
+    let array = Array::new("one");
+    let (mut options, _folder) = options();
     options.timing.interval = Duration::from_millis(600);
     let expiring = |paths: &[Nexus], cdb: &[u8], data: &[u8]| {
         let last = LAST.lock().unwrap().replace(Instant::now());

@@ -25,7 +25,8 @@ impl State {
 
     /// Ends the hangs that are over, and notes what is down.
     pub(super) fn follow(&mut self) {
-        let (world, now) = (self.session.world(), self.now());
+        let world = self.session.world();
+        let now = self.now();
         self.hung
             .retain(|role, _| serving::group(world, self.services[role]).is_ok());
         for (role, (_, fails)) in Vec::from_iter(self.hung.extract_if(.., |_, it| it.0 <= now)) {
@@ -48,7 +49,8 @@ impl State {
 
     /// Returns whether the surprise has had an effect.
     pub(super) fn surprise(&mut self, surprise: &Surprise) -> bool {
-        let (now, names) = (self.now(), self.world().plan.names.clone());
+        let now = self.now();
+        let names = self.world().plan.names.clone();
         let session: &mut Session = &mut self.session;
         let serves = |role: &String| serving::group(session.world(), self.services[role]).is_ok();
         match surprise.clone() {
@@ -83,7 +85,8 @@ impl State {
                 self.hung.insert(role, (now + time, fails));
             }
             Surprise::Slow(role, entry, time) => {
-                let (resource, time) = (self.last_resource(&role), time.as_secs());
+                let resource = self.last_resource(&role);
+                let time = time.as_secs();
                 let fault = format!(
                     "{{ resource: {resource}, do: slow, entry: {entry}, latency: {time}s }}"
                 );

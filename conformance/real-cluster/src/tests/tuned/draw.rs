@@ -73,7 +73,8 @@ pub(crate) fn settings(seed: u64, release: Generation, networks: &[&str]) -> Vec
             networks,
         ),
     ];
-    let (mut rng, mut all) = (Rng::new(seed, 0), Vec::new());
+    let mut rng = Rng::new(seed, 0);
+    let mut all = Vec::new();
     for (kind, table, names) in objects {
         for object in names {
             let values = values(&table, release, &mut rng).into_iter();
@@ -89,7 +90,8 @@ pub(crate) fn settings(seed: u64, release: Generation, networks: &[&str]) -> Vec
 }
 
 fn values(of: &Object, release: Generation, rng: &mut Rng) -> Vec<(&'static str, u32)> {
-    let (mut first, mut values) = (Vec::new(), Vec::new());
+    let mut first = Vec::new();
+    let mut values = Vec::new();
     for property in of.properties(release).filter(|it| it.writable) {
         let name = property.name;
         let Form::Dword { mut min, max, .. } = property.form else {

@@ -210,7 +210,8 @@ impl Entry {
 
     /// Returns the status of a role that is not as it was found, and gets no further command.
     fn end(&self, role: &Held, look: &Look) -> Status {
-        let (name, owner) = (&role.name, &self.owner.name);
+        let name = &role.name;
+        let owner = &self.owner.name;
         let stays = match role.state.runs() {
             true => format!("{name} stays on {}", role.by),
             false => format!("{name} stays {}", role.state),

@@ -132,7 +132,8 @@ impl Restoration {
         let after = supervisor.forecast(&[operation])?;
         let owner = |look: &Look, role: &str| look.group(role).map(|it| it.by.clone());
         let is_dragged = |it: &&Entry| {
-            let (was, will) = (owner(look, &it.role.name), owner(&after, &it.role.name));
+            let was = owner(look, &it.role.name);
+            let will = owner(&after, &it.role.name);
             (it.has_moved || was.as_ref().is_some_and(|was| it.is_owner(was)))
                 && it.role.name != *name
                 && was != will

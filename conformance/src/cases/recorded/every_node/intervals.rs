@@ -162,7 +162,8 @@ impl Check {
     }
 
     fn result(self, script: &Script, seen: &Observation, began: Duration) -> NodeResult {
-        let (name, every) = (self.entry.label(), seconds(self.every));
+        let name = self.entry.label();
+        let every = seconds(self.every);
         let (measured, problem) = match self.interval(script, seen) {
             Some(interval) if self.is_right(interval) => (seconds(interval), None),
             Some(interval) => {

@@ -226,7 +226,8 @@ impl Expected {
             (Self::Failover, Outcome::Moved(..)) => true,
             _ => false,
         };
-        let (found, wanted) = (outcome.words(), self.words());
+        let found = outcome.words();
+        let wanted = self.words();
         (!is_right).then(|| format!("a failed script was {found}; it should be {wanted}"))
     }
 }

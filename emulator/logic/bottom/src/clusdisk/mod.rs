@@ -151,7 +151,8 @@ impl Clusdisk {
     }
 
     fn with_disk(&mut self, id: DiskId, out: &mut Outbox<Output>, act: impl FnOnce(&mut Disk)) {
-        let (key, timing) = (self.key, self.timing);
+        let key = self.key;
+        let timing = self.timing;
         let disk = self
             .disks
             .entry(id)

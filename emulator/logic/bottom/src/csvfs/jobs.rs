@@ -276,7 +276,8 @@ impl Volume {
             return;
         };
         *requests += 1;
-        let (id, io) = (*requests, job.io.clone());
+        let id = *requests;
+        let io = job.io.clone();
         self.jobs.away.insert(id, (to, job));
         let message = Message::Request { id, disk, io };
         out.push(Output::Send { to, message });

@@ -172,7 +172,8 @@ fn a_registered_node_writes_the_disk_once_it_knows_where_the_file_is() {
         );
     };
     assert_eq!(*io, PageIo::Open);
-    let (page, pages) = (FILE.page, FILE.pages);
+    let page = FILE.page;
+    let pages = FILE.pages;
     bench.replies(*id, IoResult::Opened { page, pages });
     let written = bench.at_disk();
     assert!(
@@ -292,7 +293,8 @@ fn a_pause_that_lasts_too_long_is_a_loss() {
 fn a_write_that_the_disk_refuses_goes_round_by_the_coordinator() {
     let mut bench = Bench::member();
     bench.writes(1);
-    let (page, pages) = (FILE.page, FILE.pages);
+    let page = FILE.page;
+    let pages = FILE.pages;
     bench.replies(1, IoResult::Opened { page, pages });
     bench.emitted.clear();
     bench.disk(Report::Written { ok: false });

@@ -32,7 +32,8 @@ impl Netft {
     pub(super) fn tell_answered(&mut self, slot: usize, peer: NodeId, out: &mut Outbox<Output>) {
         let link = &mut self.links[slot];
         if std::mem::take(&mut link.route_mut(peer).silent) {
-            let (network, up) = (link.network, true);
+            let network = link.network;
+            let up = true;
             out.push(Output::Communication { network, peer, up });
             out.push(Output::Contact { network, peer, up });
         }

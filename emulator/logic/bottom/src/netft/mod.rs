@@ -332,7 +332,8 @@ impl Netft {
         let link = &mut self.links[slot];
         let route = link.route_mut(peer);
         route.up = false;
-        let (last_heard, missed) = (route.last_heard, route.missed);
+        let last_heard = route.last_heard;
+        let missed = route.missed;
         out.push(Output::RouteDown {
             network: link.network,
             peer,

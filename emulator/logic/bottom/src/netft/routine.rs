@@ -27,10 +27,8 @@ impl Netft {
         from: NodeId,
         heartbeat: Heartbeat,
     ) -> Option<Routine> {
-        let (incarnations, incarnation) = (
-            self.incarnations.get(from.index())?,
-            Some(heartbeat.incarnation),
-        );
+        let incarnations = self.incarnations.get(from.index())?;
+        let incarnation = Some(heartbeat.incarnation);
         let is_known = incarnations.admitted == incarnation
             && incarnations.answers == incarnation
             && incarnations.left != incarnation;

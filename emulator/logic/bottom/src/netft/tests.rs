@@ -195,7 +195,8 @@ fn a_peer_that_has_lost_this_node_is_lost_although_another_route_seems_up() {
         losses: 1,
         partings: 1,
     };
-    let (network, from) = (LAN, node(2));
+    let network = LAN;
+    let from = node(2);
     let mut hear = || {
         lost(&bench.handle(Input::Heartbeat {
             network,
@@ -359,7 +360,8 @@ fn a_lost_peer_that_still_asks_is_reported_to_be_seen() {
         from: node(2),
         heartbeat,
     });
-    let (peer, at) = (node(2), bench.now);
+    let peer = node(2);
+    let at = bench.now;
     assert!(emitted.contains(&Output::PeerSeen { peer, at }));
 }
 
@@ -368,7 +370,8 @@ fn a_peer_that_stops_in_order_is_gone_at_once_and_misses_no_heartbeat() {
     let mut bench = Bench::new();
     bench.reply(LAN, 1);
     bench.reply(PRIVATE, 1);
-    let (peer, incarnation) = (node(2), Incarnation(1));
+    let peer = node(2);
+    let incarnation = Incarnation(1);
     let another = Incarnation(7);
     let late = bench.handle(Input::Left {
         peer,

@@ -121,7 +121,8 @@ impl Secret {
     pub fn sign(&self, message: &impl wire::Codec) -> [u8; 32] {
         let mut facts = wire::Writer::default();
         message.encode(&mut facts);
-        let (secret, facts) = (self.0, facts.into_bytes());
+        let secret = self.0;
+        let facts = facts.into_bytes();
         Transcript { secret, facts }.derive("proof of an open word")
     }
 
@@ -176,7 +177,8 @@ impl Channel {
 
     /// Authenticates a frame, checks that it is no replay, and returns its body.
     pub(super) fn verify<'a>(&mut self, frame: &Frame<'a>) -> Result<Cow<'a, [u8]>, Refusal> {
-        let (number, body) = (frame.number, self.unprotect(frame)?);
+        let number = frame.number;
+        let body = self.unprotect(frame)?;
         // Only an authentic frame moves the window. A forged high number would block real frames.
         if !self.window.is_new(number) {
             return Err(Refusal::Replayed);
@@ -186,7 +188,8 @@ impl Channel {
     }
 
     fn unprotect<'a>(&self, frame: &Frame<'a>) -> Result<Cow<'a, [u8]>, Refusal> {
-        let (header, rest) = (frame.header, frame.rest);
+        let header = frame.header;
+        let rest = frame.rest;
         if frame.level == SecurityLevel::Encrypt {
             let payload = Payload {
                 msg: rest,

@@ -141,7 +141,8 @@ impl Security {
         let Some(handshake) = self.handshakes.get(&from).filter(|it| it.ends == *ends) else {
             return;
         };
-        let (handshake, ends) = (handshake.clone(), *ends);
+        let handshake = handshake.clone();
+        let ends = *ends;
         let refusal = match message {
             Message::Challenge { nonce, .. } if ends.connector.0 == me => {
                 self.answer(from, handshake, nonce, out);

@@ -85,7 +85,8 @@ fn connect(a: &mut End, b: &mut End) {
 }
 
 fn pair(level: SecurityLevel) -> (End, End) {
-    let (mut a, mut b) = (End::new(1, 7, level), End::new(2, 7, level));
+    let mut a = End::new(1, 7, level);
+    let mut b = End::new(2, 7, level);
     connect(&mut a, &mut b);
     (a, b)
 }

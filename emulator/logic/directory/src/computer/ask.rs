@@ -254,7 +254,8 @@ impl Operations for Local<'_, '_> {
     }
 
     fn log_on(&mut self, account: &str, password: &str) -> Answer {
-        let (now, skew_max) = (self.call.now, self.store.policy.clock_skew_millis);
+        let now = self.call.now;
+        let skew_max = self.store.policy.clock_skew_millis;
         match self.store.authenticate(account, password, now) {
             Ok(_) if self.asked_at.0.abs_diff(now.0) > skew_max => {
                 Answer::Refused(status::TIME_SKEW)

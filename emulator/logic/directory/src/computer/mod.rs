@@ -312,7 +312,8 @@ impl Computer {
         }
         let account = self.settings.account();
         if !found.account.eq_ignore_ascii_case(&account) {
-            let (guid, label) = (found.guid, self.settings.name.clone());
+            let guid = found.guid;
+            let label = self.settings.name.clone();
             let ask = Ask::Rename {
                 guid,
                 label,

@@ -143,10 +143,8 @@ impl Request<'_> {
             ),
         };
         let wanted = ["objectGUID", "userAccountControl", "sAMAccountName"];
-        let (aliases, wanted) = (
-            SearchRequestDerefAliases::NeverDerefAliases,
-            wanted.map(Into::into),
-        );
+        let aliases = SearchRequestDerefAliases::NeverDerefAliases;
+        let wanted = wanted.map(Into::into);
         let search = SearchRequest::new(
             base.into(),
             scope,
@@ -203,7 +201,8 @@ impl Operations for Request<'_> {
                 values(&change.values),
             ),
         };
-        let (object, changes) = (name_of(guid).into(), changes.iter().map(change).collect());
+        let object = name_of(guid).into();
+        let changes = changes.iter().map(change).collect();
         self.send(ProtocolOp::ModifyRequest(ModifyRequest { object, changes }))
             .map(drop)
     }

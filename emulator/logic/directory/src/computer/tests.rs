@@ -382,7 +382,8 @@ fn without_an_answer_the_event_tells_what_was_not_done() {
     let mut lab = Lab::both_online();
     let mut fresh = lab.vco.clone();
     fresh.kept = Kept::default();
-    let (known, delete) = (lab.vco.clone(), |vco: &mut Computer| vco.delete(false));
+    let known = lab.vco.clone();
+    let delete = |vco: &mut Computer| vco.delete(false);
     let mut begun = vec![(known.clone(), 1_207), (fresh, 1_212), (known, 1_192)];
     let first = [Computer::online, Computer::online, delete];
     for (begin, (mut vco, number)) in first.into_iter().zip(begun.drain(..)) {

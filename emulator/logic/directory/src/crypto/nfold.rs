@@ -19,7 +19,8 @@ fn rotated(input: &[u8], at: usize) -> u8 {
     let bits = input.len() * 8;
     let turn = 13 * (at / input.len()) % bits;
     let first = ((at % input.len()) * 8 + bits - turn) % bits;
-    let (byte, shift) = (first / 8, first % 8);
+    let byte = first / 8;
+    let shift = first % 8;
     let pair = u16::from(input[byte]) << 8 | u16::from(input[(byte + 1) % input.len()]);
     (pair << shift).to_be_bytes()[0]
 }
@@ -42,7 +43,8 @@ fn carry_around(mut sum: Vec<u32>) -> Vec<u8> {
 }
 
 fn lcm(left: usize, right: usize) -> usize {
-    let (mut a, mut b) = (left, right);
+    let mut a = left;
+    let mut b = right;
     while b != 0 {
         (a, b) = (b, a % b);
     }

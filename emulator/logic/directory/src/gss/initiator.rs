@@ -103,7 +103,8 @@ mod tests {
     use base::Rng;
 
     fn ticket(lab: &mut Lab, password: &str) -> Option<Held> {
-        let (store, now) = (&mut lab.store, lab.now);
+        let store = &mut lab.store;
+        let now = lab.now;
         let mut ask = |asked: &[u8], entropy: &mut dyn Entropy| {
             answer(store, asked, Transport::Stream, now, entropy)
         };

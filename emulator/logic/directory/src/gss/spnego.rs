@@ -144,7 +144,8 @@ fn mechanisms(list: &[u8]) -> Option<Vec<Vec<u8>>> {
 pub(crate) fn response(token: &[u8]) -> Option<(Vec<u8>, Option<Vec<u8>>)> {
     let (sequence, _) = der::expect(token, 0xa1)?;
     let (mut fields, _) = der::expect(sequence, 0x30)?;
-    let (mut inner, mut mic) = (None, None);
+    let mut inner = None;
+    let mut mic = None;
     while let Some((tag, contents, rest)) = der::open(fields) {
         match tag {
             0xa2 => inner = Some(der::expect(contents, 0x04)?.0.to_vec()),

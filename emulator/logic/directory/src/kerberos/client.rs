@@ -64,7 +64,8 @@ pub struct Held {
 
 /// Returns the salt of a computer's keys (MS-KILE 3.1.1.2).
 pub(crate) fn salt_of_computer(name: &str, domain: &str) -> String {
-    let (realm, name) = (domain.to_uppercase(), name.to_lowercase());
+    let realm = domain.to_uppercase();
+    let name = name.to_lowercase();
     format!("{realm}host{name}.{domain}")
 }
 

@@ -57,7 +57,9 @@ impl Lab {
         for account in [alice, vs1] {
             store.set_password(account, "Secret.123", &call).unwrap();
         }
-        let (options, types, nonce) = (bits::FORWARDABLE, vec![18, 17, 23], 4711);
+        let options = bits::FORWARDABLE;
+        let types = vec![18, 17, 23];
+        let nonce = 4711;
         Self {
             store,
             rng,

@@ -23,7 +23,8 @@ pub(super) type RootAttribute = (String, Vec<Vec<u8>>);
 /// Returns all attributes of the root DSE.
 pub(super) fn attributes(store: &Store, now: WallTime) -> Vec<RootAttribute> {
     let domain = store.domain();
-    let (base, schema) = (domain.base().to_string(), domain.schema().to_string());
+    let base = domain.base().to_string();
+    let schema = domain.schema().to_string();
     let configuration = domain.configuration().to_string();
     let server = domain.server();
     let service = server.child("CN", "NTDS Settings").to_string();

@@ -320,7 +320,8 @@ fn the_global_catalogue_is_one_tree_of_which_a_part_is_read() {
 fn pages_give_every_object_once() {
     let mut client = Client::as_alice();
     let all = client.find(Filter::Present("objectClass".into())).len();
-    let (mut seen, mut cookie) = (Vec::new(), Vec::new());
+    let mut seen = Vec::new();
+    let mut cookie = Vec::new();
     loop {
         let page = controls::Page {
             size: 4,

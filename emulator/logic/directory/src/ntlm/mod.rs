@@ -177,7 +177,8 @@ impl Challenge {
         hash_of: &mut dyn FnMut(&str) -> Option<Vec<u8>>,
     ) -> Option<Proven> {
         let flags = word(answer, 60).filter(|_| kind(answer) == Some(AUTHENTICATE))?;
-        let (response, user) = (field(answer, 20)?, field(answer, 36)?);
+        let response = field(answer, 20)?;
+        let user = field(answer, 36)?;
         if user.is_empty() && response.is_empty() {
             let key = [0; LENGTH];
             return Some(Proven {
@@ -187,7 +188,8 @@ impl Challenge {
                 signed: 0,
             });
         }
-        let (domain, user) = (narrow(field(answer, 28)?), narrow(user));
+        let domain = narrow(field(answer, 28)?);
+        let user = narrow(user);
         // Compute the proof for an unknown user too, so that timing does not reveal which users
         // exist.
         let hash = hash_of(&user);
@@ -432,7 +434,8 @@ mod tests {
 
     #[test]
     fn nonsense_is_no_answer() {
-        let (mut rng, fs1) = (Rng::new(5, 0), Names::alone("FS1"));
+        let mut rng = Rng::new(5, 0);
+        let fs1 = Names::alone("FS1");
         assert!(Challenge::new(b"NTLMSSP\0", &fs1, NOW, &mut rng).is_none());
         let challenge = Challenge::new(&ask(), &fs1, NOW, &mut rng).unwrap();
         let mut nobody = |_: &str| Some(nt_hash(""));

@@ -144,7 +144,8 @@ impl Store {
 
     fn switch(&mut self, account: &str, off: bool, call: &mut Call<'_>) -> Result<(), Refusal> {
         let object = self.named(account)?;
-        let (target, bits): (Guid, u32) = (object.guid, object.control() & !control::DISABLED);
+        let target: Guid = object.guid;
+        let bits: u32 = object.control() & !control::DISABLED;
         let bits = if off { bits | control::DISABLED } else { bits };
         let change = Change::replace("userAccountControl", &[&bits.to_string()]);
         self.modify(target, &[change], call)

@@ -151,7 +151,8 @@ impl Object {
         let Some((kind, value)) = self.name.relative() else {
             return;
         };
-        let (kind, value) = (kind.to_lowercase(), value.to_owned());
+        let kind = kind.to_lowercase();
+        let value = value.to_owned();
         let own = ["ou", "dc"].into_iter().find(|own| *own == kind);
         self.set_text(own.unwrap_or("cn"), &value);
         self.set_text("name", value);

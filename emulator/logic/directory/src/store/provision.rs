@@ -252,7 +252,8 @@ impl Store {
     /// Returns the service principal names of the domain controller (MS-ADTS).
     fn controller_services(&self) -> Vec<String> {
         let domain = &self.domain;
-        let (host, short) = (domain.controller(), domain.host.to_uppercase());
+        let host = domain.controller();
+        let short = domain.host.to_uppercase();
         let mut names: Vec<String> = ["HOST", "ldap", "RestrictedKrbHost"]
             .iter()
             .flat_map(|class| [format!("{class}/{host}"), format!("{class}/{short}")])

@@ -237,7 +237,8 @@ fn logging_on_needs_the_password_of_an_account_in_use() {
 #[test]
 fn a_password_changes_with_the_old_one_or_by_right() {
     let mut lab = Lab::new();
-    let (alice, bob) = (lab.user("alice"), lab.user("bob"));
+    let alice = lab.user("alice");
+    let bob = lab.user("bob");
     let call = Call::new(Caller::Account(bob), NOW, &mut lab.rng);
     let refusal = lab
         .store

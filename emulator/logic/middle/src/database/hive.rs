@@ -53,7 +53,9 @@ pub struct Hive {
 impl HiveChange {
     /// Sets a DWORD to 1 or 0.
     pub(crate) fn flag(key: &str, name: &str, is_set: bool) -> Self {
-        let (key, name, value) = (key.into(), name.into(), Value::Dword(is_set.into()));
+        let key = key.into();
+        let name = name.into();
+        let value = Value::Dword(is_set.into());
         Self::Set { key, name, value }
     }
 
@@ -268,7 +270,8 @@ impl Hive {
     /// Returns the changes that turn this hive into `other`. Deletions come first, because deleting
     /// a key also deletes other keys.
     pub fn changes_to(&self, other: &Self) -> impl Iterator<Item = HiveChange> + use<> {
-        let (mut gone, mut set) = (Vec::new(), Vec::new());
+        let mut gone = Vec::new();
+        let mut set = Vec::new();
         for (path, old, new) in self.keys.diff(&other.keys) {
             let key = || path.to_string();
             gone.extend(new.is_none().then(|| HiveChange::DeleteKey { key: key() }));
@@ -276,13 +279,16 @@ impl Hive {
             let Some(new) = new else { continue };
             for (name, _) in old.into_iter().flat_map(Values::iter) {
                 if new.get(name).is_none() {
-                    let (key, name) = (key(), name.to_owned());
+                    let key = key();
+                    let name = name.to_owned();
                     gone.push(HiveChange::Unset { key, name });
                 }
             }
             for (name, value) in new.iter() {
                 if old.and_then(|old| old.get(name)) != Some(value) {
-                    let (key, name, value) = (key(), name.to_owned(), value.clone());
+                    let key = key();
+                    let name = name.to_owned();
+                    let value = value.clone();
                     set.push(HiveChange::Set { key, name, value });
                 }
             }

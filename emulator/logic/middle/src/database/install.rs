@@ -125,7 +125,8 @@ impl Database {
         self.committing = false;
         self.next = None;
         self.unanswered = None;
-        let (ours, theirs) = (&self.replica, &installation.replica);
+        let ours = &self.replica;
+        let theirs = &installation.replica;
         let view = theirs.synchronised;
         // A pending write may still change the durable replica, so it cannot be assumed equal.
         if !self.pending.is_empty() || !theirs.is_durably(ours) || self.records >= LOG_RECORDS_MAX {

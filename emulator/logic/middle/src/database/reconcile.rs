@@ -33,7 +33,8 @@ impl Database {
         out: &mut Outbox<Output>,
     ) {
         if cx.facts.start == StartMode::NoQuorumLogging {
-            let (tag, adopted) = (self.replica.tag, false);
+            let tag = self.replica.tag;
+            let adopted = false;
             return out.push(Output::WitnessReplica { tag, adopted });
         }
         self.witness.load(disk);

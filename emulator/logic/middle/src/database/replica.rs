@@ -169,7 +169,8 @@ impl Replica {
 
     /// Returns whether the durable parts of both replicas are equal, ignoring their views.
     pub(super) fn is_durably(&self, other: &Self) -> bool {
-        let (ours, theirs) = (self.durable(), other.durable());
+        let ours = self.durable();
+        let theirs = other.durable();
         ours.tag == theirs.tag && ours.hive == theirs.hive && ours.prepared == theirs.prepared
     }
 

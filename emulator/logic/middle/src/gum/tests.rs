@@ -55,7 +55,8 @@ impl Group {
     fn new(count: u8, seed: u64) -> Self {
         let member = |number: u8| {
             let facts = crate::test_context::blank_facts(node(number));
-            let (applied, done) = (Vec::new(), BTreeMap::new());
+            let applied = Vec::new();
+            let done = BTreeMap::new();
             let gum = Gum::default();
             let removed = NodeSet::EMPTY;
             (
@@ -314,7 +315,8 @@ fn a_majority_is_enough_where_the_mode_says_so_and_the_slow_member_catches_up() 
         }
         group.view(1, all(3), false);
         group.deliver(10_000);
-        let (sender, slow) = (node(1), node(3));
+        let sender = node(1);
+        let slow = node(3);
         group.propose(sender, 1, "first");
         let held = |group: &mut Group| group.lines.remove(&(sender, slow)).unwrap_or_default();
         let mut late = held(&mut group);
@@ -346,7 +348,8 @@ fn an_update_that_comes_before_the_one_before_it_waits() {
         tag_epoch: 1,
         changes: Arc::new(change("in order")),
     };
-    let (from, slow) = (node(1), node(3));
+    let from = node(1);
+    let slow = node(3);
     let hear = |group: &mut Group, message: Message| {
         group.call(slow, Some(Input::Message { from, message }));
     };

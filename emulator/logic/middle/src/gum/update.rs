@@ -146,7 +146,8 @@ impl Gum {
             return;
         };
         current.agreed.insert(from);
-        let (members, agreed) = (cx.facts.members(), current.agreed);
+        let members = cx.facts.members();
+        let agreed = current.agreed;
         if !current.committed && Configuration::of(&cx.facts.settings).can_commit(members, agreed) {
             current.committed = true;
             self.timers.clear(Timer::Reply);

@@ -83,7 +83,8 @@ fn the_lower_node_connects_to_an_incarnation_that_turns_up() {
     let emitted = Bench::new(1).stranger(2, 1);
     assert!(secures(&emitted));
     let message = connect(1, 1);
-    let (network, to) = (LAN, node(2));
+    let network = LAN;
+    let to = node(2);
     assert!(emitted.contains(&Output::Send {
         network,
         to,
@@ -106,7 +107,8 @@ fn a_request_is_repeated_once_a_second_and_not_with_every_heartbeat() {
 fn a_sound_connection_goes_to_security_and_once_secured_to_netft() {
     let mut bench = Bench::new(2);
     assert!(secures(&bench.hear(1, connect(1, 1))));
-    let (peer, incarnation) = (node(1), Incarnation(1));
+    let peer = node(1);
+    let incarnation = Incarnation(1);
     let emitted = bench.call(Some(Input::Secured { peer, incarnation }));
     assert!(emitted.contains(&Output::Admit { peer, incarnation }));
     assert_eq!(bench.host.deadline(), None);
@@ -118,7 +120,8 @@ fn a_copy_of_a_request_that_comes_late_is_passed_over() {
     bench.hear(1, connect(1, 1));
     assert_eq!(bench.hear(1, connect(1, 1)), []);
     assert!(secures(&bench.hear(1, connect(1, 2))));
-    let (peer, incarnation) = (node(1), Incarnation(5));
+    let peer = node(1);
+    let incarnation = Incarnation(5);
     bench.call(Some(Input::Secured { peer, incarnation }));
     assert_eq!(
         bench.hear(1, connect(4, 1)),

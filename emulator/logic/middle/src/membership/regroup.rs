@@ -246,7 +246,8 @@ impl Membership {
         }
         let stage = self.closing_timeout(cx);
         self.arm(cx, Timer::Stage, stage);
-        let (epoch, from) = (self.epoch, self.gossip.keys().copied().collect());
+        let epoch = self.epoch;
+        let from = self.gossip.keys().copied().collect();
         let step = Diagnostic::GossipHeard { epoch, from };
         out.push(Output::Notice(Notice::Diagnostic { step }));
         self.notice_stage(RegroupStage::Closing, out);

@@ -46,7 +46,8 @@ impl Membership {
     }
 
     fn silent(&self, cx: &Context<'_>) -> BTreeMap<NodeId, Duration> {
-        let (now, facts) = (cx.now.mono, cx.facts);
+        let now = cx.now.mono;
+        let facts = cx.facts;
         let settings = &facts.settings;
         let silence = |node: NodeId| now.since(facts.last_seen[node.index()].max(self.started));
         // An evicted node that has not learned of its eviction runs until it finds that it has no

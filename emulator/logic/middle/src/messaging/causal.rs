@@ -59,7 +59,8 @@ impl<P> Causal<P> {
             first.is_some_and(|it| it.after.as_ref().is_none_or(|at| has_passed(delivered, at)))
         };
         let (origin, queue) = self.held.iter_mut().find(|(_, queue)| due(queue))?;
-        let (origin, multicast) = (*origin, queue.pop_front()?);
+        let origin = *origin;
+        let multicast = queue.pop_front()?;
         *self.delivered.entry(origin).or_default() += 1;
         Some((origin, multicast))
     }

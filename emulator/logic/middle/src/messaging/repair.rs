@@ -193,7 +193,8 @@ impl<P> Messaging<P> {
         let everybody = !std::mem::replace(&mut repair.forwarded, true);
         let done = !repair.done && own == target;
         repair.done |= done;
-        let (next, peers) = (repair.next, repair.heard());
+        let next = repair.next;
+        let peers = repair.heard();
         for peer in peers.iter().filter(|it| everybody || news_of == Some(*it)) {
             self.forward(cx, view, peer, &own, out);
         }

@@ -112,7 +112,9 @@ impl<P> Rounds<P> {
         let due = |open: &Open<P>| open.repair_at.is_some_and(|at| at <= now);
         let (request, open) = self.open.iter_mut().find(|(_, open)| due(open))?;
         open.repair_at = None;
-        let (request, to, payload) = (*request, open.to, Arc::clone(&open.payload));
+        let request = *request;
+        let to = open.to;
+        let payload = Arc::clone(&open.payload);
         Some((self.round(request), to, payload))
     }
 

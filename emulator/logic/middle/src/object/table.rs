@@ -162,7 +162,8 @@ impl ObjectTable {
                 owner,
                 cause,
             } => {
-                let (owner, cause) = (*owner, *cause);
+                let owner = *owner;
+                let cause = *cause;
                 self.change_owner(*group, GroupRow { owner, cause });
             }
             StateChange::Resource {

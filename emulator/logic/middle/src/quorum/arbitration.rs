@@ -72,10 +72,8 @@ impl Quorum {
             } else {
                 self.holders.without(me)
             };
-            let (to, message) = (
-                cx.facts.members().without(me),
-                Message::WitnessHolder { held },
-            );
+            let to = cx.facts.members().without(me);
+            let message = Message::WitnessHolder { held };
             out.push(Output::Send { to, message });
         }
     }
@@ -291,7 +289,8 @@ impl Quorum {
             return self.give_up(cx, out);
         };
         self.tried.insert(arbiter);
-        let (to, message) = (NodeSet::one(arbiter), Message::Arbitrate { arbiter, tally });
+        let to = NodeSet::one(arbiter);
+        let message = Message::Arbitrate { arbiter, tally };
         out.push(Output::Send { to, message });
     }
 

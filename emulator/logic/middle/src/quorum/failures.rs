@@ -37,10 +37,8 @@ impl Quorum {
         if self.arbitration.is_none() {
             return;
         }
-        let (witness, is_unreachable) = (
-            cx.facts.settings.witness,
-            verdict == WitnessVerdict::Unreachable,
-        );
+        let witness = cx.facts.settings.witness;
+        let is_unreachable = verdict == WitnessVerdict::Unreachable;
         if witness == Witness::Share && verdict != WitnessVerdict::Won {
             let event = ServiceEvent::WitnessNotArbitrated;
             out.push(Output::Notice(Notice::OfService { event }));

@@ -17,7 +17,8 @@ impl Quorum {
         let decides = view.source(None) == cx.facts.me && self.state == State::Held;
         if decides && tally.has_quorum() && cx.facts.ready {
             self.forced = None;
-            let (to, message) = (view.members, self.decision(tally, true));
+            let to = view.members;
+            let message = self.decision(tally, true);
             out.push(Output::Send { to, message });
         }
     }

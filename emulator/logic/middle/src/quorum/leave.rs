@@ -30,7 +30,8 @@ impl Quorum {
     /// a member's restart is ignored: the update with that record may have completed only after the
     /// restart.
     pub(super) fn staying(cx: &Context<'_>) -> NodeSet {
-        let (reports, leaving) = (cx.facts.reports(), &cx.facts.objects.leaving);
+        let reports = cx.facts.reports();
+        let leaving = &cx.facts.objects.leaving;
         let stays = reports.filter(|(node, it)| leaving.get(node) != Some(&it.incarnation));
         let staying: NodeSet = stays.map(|(node, _)| node).collect();
         staying.intersection(cx.facts.settings.configured())

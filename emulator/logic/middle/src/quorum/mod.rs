@@ -258,12 +258,14 @@ impl Quorum {
     fn announce(&mut self, view: &View, tally: Tally, held: bool, out: &mut Outbox<Output>) {
         self.timers.clear(Timer::Arbitration);
         self.state = State::ExpectDecision;
-        let (to, message) = (view.members, self.decision(tally, held));
+        let to = view.members;
+        let message = self.decision(tally, held);
         out.push(Output::Send { to, message });
     }
 
     fn decision(&self, tally: Tally, held: bool) -> Message {
-        let (fresh, forced) = (self.fresh, self.forced);
+        let fresh = self.fresh;
+        let forced = self.forced;
         Message::Decision {
             tally,
             held,

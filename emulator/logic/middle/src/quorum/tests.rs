@@ -352,7 +352,9 @@ fn who_holds_a_witness_is_known_although_the_change_to_it_comes_later() {
     tell(&mut quorum, &facts, Input::SettingsChanged);
     tell(&mut quorum, &facts, Input::ViewInstalled);
     let tally = count(&facts.settings, nodes(&[1, 2]), false);
-    let (held, fresh, forced) = (true, None, None);
+    let held = true;
+    let fresh = None;
+    let forced = None;
     for message in [
         Message::Decision {
             tally,
@@ -477,7 +479,8 @@ fn a_quorum_disk_that_is_lost_is_tried_by_the_others_before_all_services_end() {
         emitted.iter().any(asks) && !emitted.iter().any(ends),
         "{emitted:?}"
     );
-    let (from, message) = (node(2), Message::WitnessLost);
+    let from = node(2);
+    let message = Message::WitnessLost;
     let emitted = tell(&mut quorum, &facts, Input::Message { from, message });
     assert!(emitted.iter().any(ends), "{emitted:?}");
 }

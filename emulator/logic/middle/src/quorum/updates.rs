@@ -40,11 +40,13 @@ impl Quorum {
     }
 
     fn upkeep(&self, cx: &Context<'_>, rng: &mut Rng) -> Vec<Change> {
-        let (settings, staying) = (&cx.facts.settings, Self::staying(cx));
+        let settings = &cx.facts.settings;
+        let staying = Self::staying(cx);
         let mut changes = self.votes_for(cx, staying, rng);
         let joined = settings.newcomers.intersection(staying);
         changes.extend(joined.iter().map(weights::welcome));
-        let (failed, forced) = (self.witness_is_out, self.forced.is_some());
+        let failed = self.witness_is_out;
+        let forced = self.forced.is_some();
         let flag = |key, name, is_set| Change::Hive(HiveChange::flag(key, name, is_set));
         if settings.witness_failed != failed {
             changes.push(flag("Quorum", Witness::FAILED, failed));
@@ -58,7 +60,8 @@ impl Quorum {
     /// Returns the changes that hand over this node's vote and announce its stop. An unannounced
     /// stop logs event 1135, and counts as unplanned from 2016 on.
     fn hand_over(&self, cx: &Context<'_>, rng: &mut Rng) -> Vec<Change> {
-        let (node, incarnation) = (cx.facts.me, cx.facts.incarnation);
+        let node = cx.facts.me;
+        let incarnation = cx.facts.incarnation;
         let mut changes = self.votes_for(cx, Self::staying(cx).without(node), rng);
         changes.push(Change::State(StateChange::NodeLeaving {
             node,

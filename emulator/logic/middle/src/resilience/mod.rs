@@ -127,7 +127,8 @@ impl Resilience {
             let of = |table: &BTreeMap<NodeId, NodeStanding>| {
                 table.get(&node).copied().unwrap_or_default()
             };
-            let (was, is) = (of(&before), of(standings));
+            let was = of(&before);
+            let is = of(standings);
             if was != is {
                 self.adopt(cx, node, was, is);
                 let told = cx.facts.active;
@@ -149,7 +150,8 @@ impl Resilience {
     }
 
     fn adopt(&mut self, cx: &Context<'_>, node: NodeId, was: NodeStanding, is: NodeStanding) {
-        let (now, resiliency) = (cx.now.mono, &cx.facts.settings.resiliency);
+        let now = cx.now.mono;
+        let resiliency = &cx.facts.settings.resiliency;
         match is {
             NodeStanding::Quarantined => {
                 let duration = resiliency.quarantine_duration;
@@ -201,7 +203,8 @@ impl Resilience {
 
     /// Returns the standing that a node should have now.
     fn wanted(&self, cx: &Context<'_>, node: NodeId, room: &mut usize) -> NodeStanding {
-        let (now, facts) = (cx.now.mono, cx.facts);
+        let now = cx.now.mono;
+        let facts = cx.facts;
         let lasts = |table: &BTreeMap<NodeId, Timestamp>| {
             table.get(&node).is_some_and(|until| now < *until)
         };

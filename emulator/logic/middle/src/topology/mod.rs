@@ -246,7 +246,8 @@ impl Topology {
 
     /// Iterates over all networks with their attached members.
     fn segments<'a>(cx: &Context<'a>) -> impl Iterator<Item = Segment<'a>> {
-        let (settings, objects) = (&cx.facts.settings, &*cx.facts.objects);
+        let settings = &cx.facts.settings;
+        let objects = &*cx.facts.objects;
         let view = cx.facts.view.as_ref();
         let members = view.map_or(NodeSet::EMPTY, |view| view.members);
         settings.networks.keys().map(move |network| Segment {

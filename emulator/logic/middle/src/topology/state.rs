@@ -46,7 +46,8 @@ impl Segment<'_> {
     }
 
     fn interface_among(self, node: NodeId, linked: NodeSet) -> InterfaceState {
-        let (row, others) = (self.row(node), linked.without(node));
+        let row = self.row(node);
+        let others = linked.without(node);
         let is_alone = !others.is_empty() && others.iter().all(|it| !self.are_joined(node, it));
         let is_pair = self.members.len() == 2;
         let other_is_cut_off = is_pair && others.iter().any(|it| self.row(it).cut_off);

@@ -67,7 +67,8 @@ impl Bench {
     }
 
     fn call(&mut self, input: Option<Input>) -> Vec<Output> {
-        let (topology, mut out) = (&mut self.topology, Outbox::default());
+        let topology = &mut self.topology;
+        let mut out = Outbox::default();
         let bottom = bottom::Facts {
             reachable: self.reachable,
             ..bottom::Facts::default()
@@ -93,7 +94,8 @@ impl Bench {
     }
 
     fn route(&mut self, peer: u8, up: bool) -> Vec<Output> {
-        let (network, peer) = (LAN, node(peer));
+        let network = LAN;
+        let peer = node(peer);
         self.tell(Input::Route { network, peer, up })
     }
 
@@ -159,7 +161,8 @@ fn where_nothing_is_wrong_nothing_is_proposed() {
 #[test]
 fn an_interface_without_a_link_fails_here_and_for_all_at_once() {
     let mut bench = Bench::new();
-    let (network, up) = (LAN, false);
+    let network = LAN;
+    let up = false;
     let emitted = bench.tell(Input::Interface { network, up });
     assert!(proposes(&emitted) && emitted.contains(&Output::Interface { network, up }));
     let told = bench.commit(&emitted);
@@ -182,7 +185,8 @@ fn an_interface_without_a_link_fails_here_and_for_all_at_once() {
 #[test]
 fn an_interface_with_its_link_back_works_here_at_once_and_for_all_once_its_routes_are_up() {
     let mut bench = Bench::new();
-    let (network, up) = (LAN, false);
+    let network = LAN;
+    let up = false;
     let emitted = bench.tell(Input::Interface { network, up });
     bench.commit(&emitted);
     for peer in 2..=4 {

@@ -55,7 +55,8 @@ impl WitnessManager {
             state => state,
         };
         self.set(state, Some(claim), out);
-        let (for_quorum, owns_core_group) = (claim != Claim::Resource, owns_core_group(cx));
+        let for_quorum = claim != Claim::Resource;
+        let owns_core_group = owns_core_group(cx);
         let of_share = share::Input::Arbitrate { owns_core_group };
         self.ask(clusdisk::Request::Arbitrate { for_quorum }, of_share, out);
     }
@@ -110,7 +111,9 @@ impl WitnessManager {
         out: &mut Outbox<Output>,
     ) {
         use clusdisk::Report;
-        let (is_transfer, disk, report) = (report.is_transfer(), report.disk, report.report);
+        let is_transfer = report.is_transfer();
+        let disk = report.disk;
+        let report = report.report;
         match report {
             // Forward completed reads and writes even for a former witness disk, because the
             // database manager awaits every completion.
@@ -192,7 +195,8 @@ impl Manager for WitnessManager {
     type Output = Output;
 
     fn handle(&mut self, cx: &mut Context<'_>, input: Input, out: &mut Outbox<Output>) {
-        let (state, is_for_view) = (self.status.state, self.status.is_claimed_by_view());
+        let state = self.status.state;
+        let is_for_view = self.status.is_claimed_by_view();
         match input {
             Input::SettingsChanged => self.settings_changed(cx, out),
             Input::Acquire { claim } => self.acquire(cx, claim, out),

@@ -68,7 +68,9 @@ impl Rig {
     }
 
     fn core_group_goes_to(&mut self, owner: u8) -> Vec<Output> {
-        let (group, owner, cause) = (CORE_GROUP, node(owner), StateChangeCause::Move);
+        let group = CORE_GROUP;
+        let owner = node(owner);
+        let cause = StateChangeCause::Move;
         let update = Update {
             key: UpdateKey {
                 number: 1,

@@ -228,7 +228,8 @@ pub fn register_addresses(
         .iter()
         .map(|address| Data::address(*address))
         .collect();
-    let (types, records) = ([Rtype::A, Rtype::AAAA], (ttl_seconds, &data[..]));
+    let types = [Rtype::A, Rtype::AAAA];
+    let records = (ttl_seconds, &data[..]);
     register(send, id, name, &types, records, signature)
 }
 

@@ -40,7 +40,8 @@ impl Data {
     }
 
     fn compose(rtype: Rtype, data: &impl ComposeRecordData) -> Self {
-        let (mut wire, mut canonical) = (Vec::new(), Vec::new());
+        let mut wire = Vec::new();
+        let mut canonical = Vec::new();
         // Neither call can fail, because both write to a vector that grows.
         let Ok(()) = data.compose_rdata(&mut wire);
         let Ok(()) = data.compose_canonical_rdata(&mut canonical);

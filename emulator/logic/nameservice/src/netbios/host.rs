@@ -177,7 +177,8 @@ impl Host {
     /// Runs the due timers: retransmits requests, and completes registrations that met no
     /// objection.
     pub fn expire(&mut self, now: Timestamp) -> (Vec<Outgoing>, Vec<Outcome>) {
-        let (mut sent, mut outcomes) = (Vec::new(), Vec::new());
+        let mut sent = Vec::new();
+        let mut outcomes = Vec::new();
         let is_due = |own: &Own| own.due <= now && own.state != NameState::Conflict;
         let due = self.names.iter().filter(|(_, own)| is_due(own));
         let due: Vec<_> = due.map(|(key, _)| key.clone()).collect();

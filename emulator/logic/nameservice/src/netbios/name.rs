@@ -83,7 +83,8 @@ impl NetbiosName {
     /// Parses the name at `at`, and returns it with the offset of the next field.
     pub(super) fn decode(packet: &[u8], at: usize) -> Option<(Self, usize)> {
         let mut labels = Vec::new();
-        let (mut here, mut after) = (at, None);
+        let mut here = at;
+        let mut after = None;
         loop {
             let length = usize::from(*packet.get(here)?);
             match length {

@@ -27,7 +27,8 @@ impl Node {
                 to,
                 message,
             } => {
-                let (to, frame) = (NodeSet::one(to), Frame::Host(Arc::new(message)));
+                let to = NodeSet::one(to);
+                let frame = Frame::Host(Arc::new(message));
                 self.effects.push(Effect::Send { network, to, frame });
             }
             host::Output::Secure { ends } => {

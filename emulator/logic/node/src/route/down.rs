@@ -120,7 +120,8 @@ impl Node {
                 segment,
                 every_route,
             } => {
-                let (to, frame) = (NodeSet::one(to), Frame::Segment(segment));
+                let to = NodeSet::one(to);
+                let frame = Frame::Segment(segment);
                 if every_route {
                     self.send_everywhere(to, &frame);
                 } else {

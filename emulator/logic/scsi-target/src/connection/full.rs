@@ -136,7 +136,8 @@ impl Full {
     ) {
         let lun = Lun::from_bytes(transfer.lun);
         let wanted = target.data_out_bytes(lun, &transfer.cdb);
-        let (cdb, data_out) = (&transfer.cdb, transfer.data());
+        let cdb = &transfer.cdb;
+        let data_out = transfer.data();
         let offered = offered(&transfer.task);
         let request = Request {
             nexus: self.nexus,
@@ -178,7 +179,8 @@ impl Full {
             };
             if target.end_task(self.nexus, TaskTag(task.tag)) {
                 let at = self.session.begin();
-                let (status, sense) = (response.status, response.sense_bytes());
+                let status = response.status;
+                let sense = response.sense_bytes();
                 self.session.end(
                     &task,
                     at,

@@ -82,7 +82,8 @@ pub(super) fn extended_copy<S: Store>(target: &mut Target<S>, call: &Call<'_>) -
 
 /// Parses and validates the whole parameter list before any block is copied.
 fn parse<S: Store>(target: &Target<S>, list: &[u8]) -> Result<Vec<Segment>, Refusal> {
-    let (targets, segments) = (usize::from(be16(list, 2)), be32(list, 8));
+    let targets = usize::from(be16(list, 2));
+    let segments = be32(list, 8);
     let segments = usize::try_from(segments).unwrap_or(usize::MAX);
     if targets.saturating_add(segments) > LIST_BYTES_MAX {
         return Err(asc::PARAMETER_LIST_LENGTH_ERROR.into());

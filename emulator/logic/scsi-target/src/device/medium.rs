@@ -25,7 +25,9 @@ pub(super) fn start_stop<S: Store>(target: &mut Target<S>, call: &Call<'_>) -> D
 /// Applies START and LOEJ. Power conditions are accepted and have no effect.
 fn load_eject<S>(unit: &mut Unit<S>, call: &Call<'_>) -> Done {
     let flags = call.byte(4);
-    let (condition, load_eject, start) = (flags >> 4, flags & 2 != 0, flags & 1 != 0);
+    let condition = flags >> 4;
+    let load_eject = flags & 2 != 0;
+    let start = flags & 1 != 0;
     if condition != 0 {
         return DONE;
     }

@@ -74,8 +74,10 @@ impl Modes {
             }
             0x0a => {
                 // QUEUE ALGORITHM MODIFIER 1: the target may reorder commands.
-                let (sense, queue) = (bit(self.descriptor_sense, 2), fixed(0x10));
-                let (protect, aborted) = (bit(self.write_protect, 3), bit(self.aborted_status, 6));
+                let sense = bit(self.descriptor_sense, 2);
+                let queue = fixed(0x10);
+                let protect = bit(self.write_protect, 3);
+                let aborted = bit(self.aborted_status, 6);
                 vec![0x0a, 10, sense, queue, protect, aborted, 0, 0, 0, 0, 0, 0]
             }
             _ => vec![0x1c, 10, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0],

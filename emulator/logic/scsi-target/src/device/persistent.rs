@@ -69,7 +69,8 @@ fn change<S: Store>(
     list: &List,
     persisted: bool,
 ) -> Done {
-    let (sender, key) = (call.request.nexus, list.reservation_key);
+    let sender = call.request.nexus;
+    let key = list.reservation_key;
     let kind = reservation::kind(call.byte(2));
     let victim = list.service_action_key;
     let abort = action == OutAction::PreemptAndAbort;

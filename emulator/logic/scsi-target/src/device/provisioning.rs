@@ -58,10 +58,8 @@ const NDOB: u8 = 0x01;
 pub(super) fn write_same<S: Store>(unit: &mut Unit<S>, call: &Call<'_>) -> Done {
     let (lba, count) = call.run();
     let flags = call.byte(1);
-    let (unmaps, no_data) = (
-        flags & UNMAP != 0,
-        flags & NDOB != 0 && call.command.length() == 16,
-    );
+    let unmaps = flags & UNMAP != 0;
+    let no_data = flags & NDOB != 0 && call.command.length() == 16;
     writable(unit)?;
     unit.check_run((lba, count))?;
     let blocks = if count == 0 {

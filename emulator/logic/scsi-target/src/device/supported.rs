@@ -17,7 +17,8 @@ const BY_ACTION: u8 = 2;
 
 pub(super) fn opcodes<S>(unit: &Unit<S>, call: &mut Call<'_>) -> Done {
     let with_timeouts = call.byte(2) & 0x80 != 0;
-    let (code, action) = (call.byte(3), be16(call.cdb(), 4));
+    let code = call.byte(3);
+    let action = be16(call.cdb(), 4);
     let rows = rows(code);
     let has_actions = rows.iter().any(|row| row.action.is_some());
     let option = call.byte(2) & 7;

@@ -9,8 +9,10 @@ use std::path::Path;
 
 /// Plays one file; returns how many cases it holds and what differed.
 fn play(name: &str, text: &str) -> (usize, Vec<String>) {
-    let (mut cases, mut differences) = (0, Vec::new());
-    let (mut title, mut lab) = ("", common::Lab::new());
+    let mut cases = 0;
+    let mut differences = Vec::new();
+    let mut title = "";
+    let mut lab = common::Lab::new();
     for (number, line) in text.lines().enumerate() {
         if let Some(sentence) = line.strip_prefix("# ") {
             (title, lab) = (sentence, common::Lab::new());
@@ -43,7 +45,8 @@ fn every_case_comes_out_as_written() {
         .map(|it| it.unwrap().path())
         .collect();
     files.sort();
-    let (mut cases, mut differences) = (0, Vec::new());
+    let mut cases = 0;
+    let mut differences = Vec::new();
     for file in files {
         let name = file.file_name().unwrap().to_string_lossy().into_owned();
         let (played, different) = play(&name, &fs::read_to_string(&file).unwrap());
@@ -74,7 +77,8 @@ fn zeros_written_on_one_path_are_read_on_the_other() {
                 0 => ("n1", "n1@2"),
                 _ => ("n1@2", "n1"),
             };
-            let (run, bytes) = (format!("00 00 00 03 00 00 {blocks:02x} 00"), blocks * 4096);
+            let run = format!("00 00 00 03 00 00 {blocks:02x} 00");
+            let bytes = blocks * 4096;
             let write = format!("{other} cdb 2a 00 {run} data ff*{bytes}");
             assert_eq!(lab.play(&write), "good", "{write}");
             let same = format!("{one} cdb 41 {flags} {run} data 00*4096");

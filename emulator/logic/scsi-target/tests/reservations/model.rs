@@ -135,7 +135,8 @@ const INVALID: &str = "check 5/26/00";
 
 impl Model {
     fn new(plant: Plant) -> Self {
-        let (keys, told) = (BTreeMap::new(), BTreeSet::new());
+        let keys = BTreeMap::new();
+        let told = BTreeSet::new();
         Self {
             plant,
             generation: 0,
@@ -383,7 +384,8 @@ fn told(lab: &mut Lab) -> BTreeSet<(usize, String)> {
 }
 
 fn compare(steps: &[(usize, Op)], plant: Plant) -> Result<(), TestCaseError> {
-    let (mut lab, mut model) = (Lab::new(), Model::new(plant));
+    let mut lab = Lab::new();
+    let mut model = Model::new(plant);
     NEXUSES.iter().for_each(|name| {
         lab.nexus(name);
     });

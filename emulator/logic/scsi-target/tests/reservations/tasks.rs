@@ -25,8 +25,10 @@ struct Pair {
 }
 
 fn send(target: &mut Target<MemoryStore>, nexus: NexusId, command: &Command) -> Response {
-    let (cdb, data_out) = (command.cdb(), command.data_out());
-    let (cdb, offered) = (cdb.as_bytes(), data_out.len() as u64);
+    let cdb = command.cdb();
+    let data_out = command.data_out();
+    let cdb = cdb.as_bytes();
+    let offered = data_out.len() as u64;
     let request = Request {
         nexus,
         lun: Some(LUN),
@@ -66,7 +68,8 @@ impl Pair {
 
     /// A write of the second node begins to wait.
     fn wait(&mut self) {
-        let (cdb, nexus) = (write().cdb(), self.nodes[1]);
+        let cdb = write().cdb();
+        let nexus = self.nodes[1];
         let request = Request {
             nexus,
             lun: Some(LUN),
@@ -79,7 +82,8 @@ impl Pair {
 
     /// Its data is complete.
     fn resume(&mut self) -> Option<Status> {
-        let (cdb, nexus) = (write().cdb(), self.nodes[1]);
+        let cdb = write().cdb();
+        let nexus = self.nodes[1];
         let data_out = &[9; 512];
         let request = Request {
             nexus,
@@ -229,7 +233,8 @@ fn those_whose_commands_were_cleared_learn_it_and_the_sender_does_not() {
 fn no_more_wait_than_were_agreed() {
     let mut pair = Pair::new();
     pair.wait();
-    let (cdb, nexus) = (write().cdb(), pair.nodes[1]);
+    let cdb = write().cdb();
+    let nexus = pair.nodes[1];
     let request = Request {
         nexus,
         lun: Some(LUN),

@@ -270,8 +270,10 @@ impl TargetSession {
         let flags = header.flags();
         let mut cdb = [0; 16];
         cdb.copy_from_slice(&header.0[32..48]);
-        let (reads, writes) = (flags & 0x40 != 0, flags & 0x20 != 0);
-        let (tag, expected) = (header.task_tag(), header.get32(20));
+        let reads = flags & 0x40 != 0;
+        let writes = flags & 0x20 != 0;
+        let tag = header.task_tag();
+        let expected = header.get32(20);
         let too_much = frame.data.len() > usize::try_from(expected).unwrap_or(usize::MAX);
         let unwanted = !frame.data.is_empty() && (!writes || !self.parameters.immediate_data);
         let both = reads && writes;

@@ -117,11 +117,9 @@ fn a_command_number_outside_the_window_is_ignored_and_a_gap_is_not() {
 fn an_abort_names_its_command_by_tag_and_number() {
     let mut initiator = logged_in().initiator;
     let submit = |it: &mut Initiator| it.submit(Lun(0), &Command::TestUnitReady).unwrap();
-    let (_first, second, _third) = (
-        submit(&mut initiator),
-        submit(&mut initiator),
-        submit(&mut initiator),
-    );
+    let _first = submit(&mut initiator);
+    let second = submit(&mut initiator);
+    let _third = submit(&mut initiator);
     initiator.output.clear();
     initiator.manage(Lun(0), 1, Some(second));
     let header = Header(*initiator.output.first_chunk().unwrap());

@@ -154,7 +154,8 @@ impl FaultDomains {
     }
 
     fn read_node(&mut self, hive: &Hive, node: NodeId, settings: &NodeSettings) {
-        let (number, site) = (node.number().into(), &settings.site);
+        let number = node.number().into();
+        let site = &settings.site;
         let at_top = || FaultDomain::new(FaultDomainKind::Node, &settings.name, "");
         let mut domain = FaultDomain::read(hive, number).unwrap_or_else(at_top);
         if self.site_of(&domain) != site {
@@ -322,7 +323,8 @@ impl FaultDomains {
     }
 
     fn validate(&self, domain: &FaultDomain) -> Result<(), Invalid> {
-        let (name, parent) = (&domain.name, &domain.parent);
+        let name = &domain.name;
+        let parent = &domain.parent;
         if name.trim().is_empty()
             || domain
                 .values()

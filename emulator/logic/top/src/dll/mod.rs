@@ -134,7 +134,8 @@ impl Cluster<'_> {
                 Ok(Reply::default())
             }
             Request::DeleteValue { key, name } => {
-                let (name, key) = (self.query(key, name)?.name, self.writable(key)?);
+                let name = self.query(key, name)?.name;
+                let key = self.writable(key)?;
                 changes.push(HiveChange::Unset { key, name });
                 Ok(Reply::default())
             }

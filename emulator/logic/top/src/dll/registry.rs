@@ -80,7 +80,8 @@ impl Cluster<'_> {
     }
 
     pub(super) fn values(&self, key: &str) -> Result<Vec<Reply>, u32> {
-        let (path, settings) = (self.existing(key)?, self.settings(self.resource)?);
+        let path = self.existing(key)?;
+        let settings = self.settings(self.resource)?;
         let reply = |(name, value): (&str, &Value)| {
             let (number, data) = values::encode(value);
             Reply {

@@ -8,7 +8,8 @@ use wire::Sample;
 use super::*;
 
 fn serve(hive: &mut Hive, request: &Request) -> Reply {
-    let (resource, mut model) = (ResourceId(1), Model::default());
+    let resource = ResourceId(1);
+    let mut model = Model::default();
     let parameters = ResourceParameters::hosted_of(ResourceKind::PlugIn);
     let own = ResourceSettings::new("own", GroupId(1), parameters, &Generation::V2022.defaults());
     own.write(hive, resource);

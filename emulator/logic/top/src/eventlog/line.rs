@@ -30,7 +30,8 @@ impl ClusterLogRow {
     /// Formats the row as the given generation does, without a line ending.
     #[must_use]
     pub fn line(&self, generation: Generation) -> String {
-        let (process, thread) = (self.process, self.thread);
+        let process = self.process;
+        let thread = self.thread;
         let when = self.at;
         let text = self.text.replace(['\r', '\n'], " ");
         let tag = self.component.and_then(|it| it.tag(generation));

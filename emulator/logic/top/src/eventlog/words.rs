@@ -53,7 +53,8 @@ pub fn notice_text(notice: &Notice, names: &dyn Naming) -> String {
             network: on,
             state,
         } => {
-            let (of, on) = (node(of), network(on));
+            let of = node(of);
+            let on = network(on);
             format!("interface of {of} on {on} is {}", state.label())
         }
         Notice::ConnectionTried {
@@ -61,7 +62,8 @@ pub fn notice_text(notice: &Notice, names: &dyn Naming) -> String {
             network: over,
             attempt,
         } => {
-            let (peer, over) = (node(peer), network(over));
+            let peer = node(peer);
+            let over = network(over);
             format!("connects to node {peer} over {over}, attempt {attempt}")
         }
         Notice::ConnectionAccepted { peer } => format!("node {} connects", node(peer)),
@@ -88,7 +90,9 @@ pub fn notice_text(notice: &Notice, names: &dyn Naming) -> String {
             last_heard,
             ..
         } => {
-            let (peer, over, heard) = (node(peer), network(over), last_heard.as_millis());
+            let peer = node(peer);
+            let over = network(over);
+            let heard = last_heard.as_millis();
             format!("route to {peer} over {over} is down; last heartbeat at {heard} ms")
         }
         Notice::Communication {
@@ -96,7 +100,8 @@ pub fn notice_text(notice: &Notice, names: &dyn Naming) -> String {
             peer,
             up,
         } => {
-            let (peer, over) = (node(peer), network(over));
+            let peer = node(peer);
+            let over = network(over);
             let state = if *up { "back" } else { "lost" };
             format!("communication with node {peer} over {over} is {state}")
         }
@@ -106,7 +111,8 @@ pub fn notice_text(notice: &Notice, names: &dyn Naming) -> String {
         Notice::SponsorsAsked { nodes } => format!("asks for a sponsor: {}", names.nodes(*nodes)),
         Notice::SponsorsSilent => "no sponsor has answered: tries to form a cluster".to_owned(),
         Notice::PeerLost { peer, last_heard } => {
-            let (peer, heard) = (node(peer), last_heard.as_millis());
+            let peer = node(peer);
+            let heard = last_heard.as_millis();
             format!("node {peer} is down; last heartbeat at {heard} ms")
         }
         Notice::PeerFound { peer } => format!("node {} is heard", node(peer)),
@@ -205,7 +211,8 @@ pub fn notice_text(notice: &Notice, names: &dyn Naming) -> String {
             node: chosen,
             placement,
         } => {
-            let (group, node) = (group(id), node(chosen));
+            let group = group(id);
+            let node = node(chosen);
             format!(
                 "{node} is chosen for group {group}: {}",
                 placement_text(placement, names)
@@ -253,7 +260,8 @@ pub fn notice_text(notice: &Notice, names: &dyn Naming) -> String {
             attempt,
             delay,
         } => {
-            let (name, wait) = (resource(id), delay.as_millis());
+            let name = resource(id);
+            let wait = delay.as_millis();
             format!("{name} restarts, attempt {attempt}, after {wait} ms")
         }
         Notice::AddressInUse { resource: id } => {
@@ -293,7 +301,9 @@ pub fn notice_text(notice: &Notice, names: &dyn Naming) -> String {
             node: lost,
             span,
         } => {
-            let (id, lost, span) = (group(id), node(lost), span.as_secs_f64());
+            let id = group(id);
+            let lost = node(lost);
+            let span = span.as_secs_f64();
             format!("group {id} waits {span:.1} s: {lost} is lost and may still run it")
         }
         Notice::StopDeadlines { nodes } => {
@@ -334,7 +344,8 @@ pub fn notice_text(notice: &Notice, names: &dyn Naming) -> String {
             entry,
             waited,
         } => {
-            let (name, waited) = (resource(id), waited.as_secs());
+            let name = resource(id);
+            let waited = waited.as_secs();
             format!("{entry} of {name} did not return in time, {waited} s")
         }
         Notice::PendingTimedOut {
@@ -342,14 +353,16 @@ pub fn notice_text(notice: &Notice, names: &dyn Naming) -> String {
             entry,
             waited,
         } => {
-            let (name, waited) = (resource(id), waited.as_secs());
+            let name = resource(id);
+            let waited = waited.as_secs();
             format!("{entry} of {name} is pending and said nothing for {waited} s")
         }
         Notice::ShareTolerated {
             resource: id,
             readable,
         } => {
-            let (share, other) = (resource(id), resource(readable));
+            let share = resource(id);
+            let other = resource(readable);
             format!("{share} cannot be read; its file server goes on, {other} can")
         }
         Notice::DllLogged {
@@ -446,7 +459,8 @@ fn diagnostic_text(step: Diagnostic, names: &dyn Naming) -> String {
             peer,
             missed,
         } => {
-            let (peer, network) = (names.node(peer), names.network(network));
+            let peer = names.node(peer);
+            let network = names.network(network);
             format!("{peer} has not answered {missed} heartbeats over {network}")
         }
         Diagnostic::Voters {

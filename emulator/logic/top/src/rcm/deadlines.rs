@@ -94,9 +94,11 @@ mod tests {
 
     #[test]
     fn moving_an_entry_leaves_no_trace_of_its_old_time() {
-        let (mut deadlines, mut a, mut b) =
-            (Deadlines::default(), Timestamp::NEVER, Timestamp::NEVER);
-        let (first, second) = (Due::Resource(ResourceId(1)), Due::Group(GroupId(0)));
+        let mut deadlines = Deadlines::default();
+        let mut a = Timestamp::NEVER;
+        let mut b = Timestamp::NEVER;
+        let first = Due::Resource(ResourceId(1));
+        let second = Due::Group(GroupId(0));
         deadlines.arm(first, &mut a, Some(Timestamp(5)));
         deadlines.arm(second, &mut b, Some(Timestamp(7)));
         assert_eq!(deadlines.first(), Some((Timestamp(5), first)));

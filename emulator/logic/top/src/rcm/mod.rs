@@ -216,7 +216,8 @@ impl Manager for Rcm {
 
     fn handle(&mut self, cx: &mut Context<'_>, input: Input, out: &mut Outbox<Output>) {
         let (ref mut turn, supervisor, admin) = self.parts(cx, out);
-        let (groups, resources) = (&mut supervisor.groups, &mut supervisor.resources);
+        let groups = &mut supervisor.groups;
+        let resources = &mut supervisor.resources;
         match input {
             Input::Opened { formed } => self.opened(cx, out, formed),
             Input::Applied { update } => self.applied(cx, out, &update),
@@ -263,7 +264,8 @@ impl Manager for Rcm {
             if let Due::Node(timer) = due {
                 turn.deadlines.set(timer, None);
             }
-            let (groups, resources) = (&mut supervisor.groups, &mut supervisor.resources);
+            let groups = &mut supervisor.groups;
+            let resources = &mut supervisor.resources;
             match due {
                 Due::Resource(id) => resources.resource_due(turn, groups, id),
                 Due::Group(id) => supervisor.group_due(turn, id),

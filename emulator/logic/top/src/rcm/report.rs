@@ -220,7 +220,8 @@ impl Supervisor {
             turn.report.outstanding = Some((ticket, vec![item]));
             return turn.emit(Output::Claim { ticket });
         }
-        let (mut items, mut count) = (Vec::new(), 0);
+        let mut items = Vec::new();
+        let mut count = 0;
         while let Some(item) = turn.report.queue.pop_front() {
             let too_many = count + item.changes.len() > CHANGES_MAX && count > 0;
             if too_many || item.waits_for_lock() {
@@ -251,7 +252,8 @@ impl Supervisor {
             let Some(record) = self.resources.records.get(&id) else {
                 continue;
             };
-            let (group, state) = (record.group, record.state);
+            let group = record.group;
+            let state = record.state;
             let owned = self.groups.ownership.owner(group) == Some(turn.me())
                 && self
                     .groups

@@ -75,7 +75,9 @@ async fn serve_datagrams(socket: Arc<UdpSocket>, servers: Arc<Path>) {
         let Ok((len, client)) = socket.recv_from(&mut buffer).await else {
             continue;
         };
-        let (query, socket, servers) = (buffer[..len].to_vec(), socket.clone(), servers.clone());
+        let query = buffer[..len].to_vec();
+        let socket = socket.clone();
+        let servers = servers.clone();
         tokio::spawn(async move {
             if let Ok(reply) = answer(query, &servers, Transport::Udp).await {
                 let _lost = socket.send_to(&reply, client).await;
@@ -164,7 +166,8 @@ async fn write(stream: &mut TcpStream, message: &[u8]) -> io::Result<()> {
 
 #[test]
 fn names_of_the_lab_are_never_asked_outside() {
-    let (lab, outside) = (IpAddr::from([10, 0, 0, 1]), Ipv4Addr::new(192, 0, 2, 53));
+    let lab = IpAddr::from([10, 0, 0, 1]);
+    let outside = Ipv4Addr::new(192, 0, 2, 53);
     let mut servers = NameServers {
         domain: Some("Corp.example".to_owned()),
         lab: Some(lab),

@@ -70,7 +70,8 @@ impl Instance {
         let Err(check) = self.run_command(command) else {
             return Ok(());
         };
-        let (name, why) = (&self.spec.name, &check.what);
+        let name = &self.spec.name;
+        let why = &check.what;
         eprintln!("{name}: health check `{command}` {why}");
         let server = self.program.as_ref().map(Program::output);
         self.hold.report(Failure {

@@ -59,10 +59,8 @@ impl Instance {
             return Ok(());
         }
         self.runs += 1;
-        let (start, host) = (
-            self.program_start(None),
-            (self.shared.clone(), self.resource),
-        );
+        let start = self.program_start(None);
+        let host = (self.shared.clone(), self.resource);
         let started = match self.spec.parameters.dll() {
             Some(dll) => PlugIn::load(dll, start, host, self.runs, &self.to_myself),
             None => PlugIn::start(&start, self.runs, &self.to_myself),
@@ -127,7 +125,8 @@ impl Instance {
 
     /// Handles a status message about a pending call: progress, or the final result.
     fn status(&mut self, message: &FromPlugIn) {
-        let (resource, mut result) = (self.resource, message.result());
+        let resource = self.resource;
+        let mut result = message.result();
         if let Some(ended) = result {
             // If the resource is online, the pending call was Offline.
             let entry = if self.online {

@@ -112,11 +112,9 @@ pub(super) fn make_reachable(paths: &[PathBuf], user: &User) -> io::Result<()> {
 /// Moves this process into new mount and UTS namespaces. Without privileges it also creates a user
 /// namespace, in which it keeps its ids, and then returns true.
 pub(super) fn leave() -> io::Result<bool> {
-    let (own, uid, gid) = (
-        UnshareFlags::NEWNS | UnshareFlags::NEWUTS,
-        geteuid(),
-        getegid(),
-    );
+    let own = UnshareFlags::NEWNS | UnshareFlags::NEWUTS;
+    let uid = geteuid();
+    let gid = getegid();
     let is_unprivileged = unshare(own).is_err();
     if is_unprivileged {
         unshare(own | UnshareFlags::NEWUSER)?;
@@ -165,7 +163,8 @@ impl Builder<'_> {
             }
         }
         for (bind, source) in view.binds.iter().zip(sources) {
-            let (from, to) = (bind.source.display(), bind.target.display());
+            let from = bind.source.display();
+            let to = bind.target.display();
             let bound = self.bind(&source.path(), bind);
             bound.map_err(context(format!("cannot bind {from} to {to}")))?;
         }
@@ -237,7 +236,8 @@ impl Builder<'_> {
         mount_change(staging, Propagation::UNBINDABLE)?;
         for entry in fs::read_dir(directory)? {
             let entry = entry?;
-            let (old, new) = (entry.path(), staging.join(entry.file_name()));
+            let old = entry.path();
+            let new = staging.join(entry.file_name());
             match copy_entry(&old, &new, is_emptied(&old)) {
                 // The entry was removed meanwhile, or this user could not use it anyway.
                 Err(_) if fs::metadata(&old).is_err() => {}

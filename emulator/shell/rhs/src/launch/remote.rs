@@ -126,7 +126,8 @@ pub fn serve(mut stream: UnixStream, ours: &Path) -> io::Result<()> {
 
 /// Waits for a command, and kills it if the caller disconnects.
 fn wait(mut child: Child, mark: &str, mut caller: &UnixStream) -> u8 {
-    let (pid, stream) = (Pid::from_child(&child), caller);
+    let pid = Pid::from_child(&child);
+    let stream = caller;
     thread::scope(|scope| {
         scope.spawn(move || {
             let mut number = [0];

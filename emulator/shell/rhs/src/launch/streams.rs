@@ -49,7 +49,8 @@ impl AsFd for Relay {
 /// among them to every user. The caller must keep calling [`Relay::copy`].
 pub(super) fn open_to_all() -> io::Result<Vec<Relay>> {
     let mut relays = Vec::new();
-    let (output, errors) = (log_of(stdout()), log_of(stderr()));
+    let output = log_of(stdout());
+    let errors = log_of(stderr());
     if output.is_some() {
         relays.push(replace(stdout(), |pipe| dup2_stdout(pipe))?);
     }

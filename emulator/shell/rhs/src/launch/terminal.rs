@@ -31,7 +31,8 @@ impl Relay {
             master: master.into(),
             settings: tcgetattr(io::stdin())?,
         };
-        let (mut raw, mut input) = (relay.settings.clone(), relay.master.try_clone()?);
+        let mut raw = relay.settings.clone();
+        let mut input = relay.master.try_clone()?;
         raw.make_raw();
         tcsetattr(io::stdin(), OptionalActions::Now, &raw)?;
         thread::spawn(move || while copy_once(io::stdin(), &mut input) {});

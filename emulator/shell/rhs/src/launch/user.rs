@@ -117,10 +117,8 @@ mod tests {
 
     #[test]
     fn a_user_is_found_by_name_or_number_and_only_numbers_need_no_entry() {
-        let (users, groups) = (
-            "db:x:70:71::/var/db:/bin/sh\n",
-            "db:x:71:\ntls:x:9:web,db\n",
-        );
+        let users = "db:x:70:71::/var/db:/bin/sh\n";
+        let groups = "db:x:71:\ntls:x:9:web,db\n";
         let ids = |text| User::among(text, users, groups).map(|it| (it.uid, it.gid, it.groups));
         assert_eq!(ids("db"), Ok((70, 71, vec![9])));
         assert_eq!(ids("70"), ids("db"));

@@ -41,7 +41,8 @@ impl Lease {
     pub(super) fn guard(&self, ways: Ways, disk: DiskId) -> Execute {
         let lease = self.clone();
         Arc::new(move |command| {
-            let (lease, ways) = (lease.clone(), ways.clone());
+            let lease = lease.clone();
+            let ways = ways.clone();
             Box::pin(async move {
                 tokio::select! {
                     biased;

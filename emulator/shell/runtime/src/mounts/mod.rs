@@ -225,7 +225,8 @@ impl Worker {
                 Some(Input::Event(Event::FileSystem { disk, io, ok }))
             }
             Job::Redirected(members, call) => {
-                let (caller, reply) = (call.sender(), self.serve(members, call));
+                let caller = call.sender();
+                let reply = self.serve(members, call);
                 self.callers.lock().remove(caller);
                 Some(Input::Volume(caller, Message::Reply(disk, reply?)))
             }
@@ -257,7 +258,8 @@ impl Worker {
     fn serve_partition(&self, mut service: &UnixStream) -> io::Result<()> {
         let lun = self.runtime.block_on(Lun::over(Arc::clone(&self.execute)));
         let cache = WriteCache::new(lun.map_err(io::Error::other)?);
-        let (node, disk) = (self.node, self.disk);
+        let node = self.node;
+        let disk = self.disk;
         frames::write(&mut service, &Request::Attach { node, disk })?;
         let connection = receive_descriptor(service)?;
         let is_recorded = frames::read(&mut service)? == Some(true);

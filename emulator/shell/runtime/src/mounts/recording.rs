@@ -38,7 +38,9 @@ pub struct Entry {
 /// # Errors
 /// The log cannot be read.
 pub fn entries(log: &File) -> io::Result<Vec<Entry>> {
-    let (length, mut position, mut all) = (log.metadata()?.len(), 0, Vec::new());
+    let length = log.metadata()?.len();
+    let mut position = 0;
+    let mut all = Vec::new();
     while position + HEAD_BYTES as u64 <= length {
         let mut head = [[0; 8]; 3];
         log.read_exact_at(head.as_flattened_mut(), position)?;
@@ -157,10 +159,8 @@ mod tests {
     fn a_log_has_what_the_disk_took_until_it_is_deleted() {
         let [image, log] = [(); 2].map(|()| NamedTempFile::new().unwrap());
         image.as_file().set_len(1 << 20).unwrap();
-        let (disk, file) = (
-            ImageFile::open(image.path()).unwrap(),
-            log.reopen().unwrap(),
-        );
+        let disk = ImageFile::open(image.path()).unwrap();
+        let file = log.reopen().unwrap();
         let mut disk = Recorded::new(disk, Some(log.reopen().unwrap()), Clock::start());
         disk.write(2, &[7; 1_024]).unwrap();
         disk.sync().unwrap();

@@ -178,11 +178,13 @@ mod tests {
 
     #[test]
     fn reads_see_and_flushes_keep_every_write_that_was_accepted() {
-        let (mut cache, mut rng) = (cache(), Rng::new(1, 1));
+        let mut cache = cache();
+        let mut rng = Rng::new(1, 1);
         let mut expected = vec![0; BLOCKS * BLOCK];
         for fill in (0..=u8::MAX).cycle().take(5_000) {
             let blocks = [1, 1, 2, 9, 20][usize::try_from(rng.below(5)).unwrap()];
-            let (lba, mut data) = (rng.below(6), vec![fill; blocks * BLOCK]);
+            let lba = rng.below(6);
+            let mut data = vec![fill; blocks * BLOCK];
             cache.disk.refuses = rng.below(8) == 0;
             match rng.below(3) {
                 0 if cache.write(lba, &data).is_ok() => {

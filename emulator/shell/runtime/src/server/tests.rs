@@ -83,7 +83,8 @@ fn share(name: &str) -> ToServer {
 #[test]
 fn a_share_is_there_with_its_name_until_its_host_ends() {
     let machine = Machine::start();
-    let (mut vs, mut host) = (machine.host(), machine.host());
+    let mut vs = machine.host();
+    let mut host = machine.host();
     let too_early = host.ask(&share("data"));
     assert_eq!(too_early, FromServer::Failed(code::SHARE_NOT_FOUND));
     assert_eq!(vs.ask(&name()), FromServer::Done);
@@ -111,7 +112,8 @@ fn a_share_is_there_with_its_name_until_its_host_ends() {
 #[test]
 fn a_look_finds_what_is_gone() {
     let machine = Machine::start();
-    let (mut vs, mut host) = (machine.host(), machine.host());
+    let mut vs = machine.host();
+    let mut host = machine.host();
     assert_eq!(vs.ask(&name()), FromServer::Done);
     assert_eq!(host.ask(&share("data")), FromServer::Done);
     let look = |checks: &[Check]| ToServer::Look(checks.to_vec());
@@ -143,7 +145,8 @@ fn a_look_finds_what_is_gone() {
 #[test]
 fn flags_are_set_by_whoever_finds_the_service() {
     let machine = Machine::start();
-    let (mut vs, mut host) = (machine.host(), machine.host());
+    let mut vs = machine.host();
+    let mut host = machine.host();
     assert_eq!(vs.ask(&name()), FromServer::Done);
     assert_eq!(host.ask(&share("data")), FromServer::Done);
     let set = |share: &str| ToServer::SetFlags {

@@ -47,7 +47,8 @@ impl Folder {
     fn make(&self, entry: Entry, mode: u32, by: Owner, target: &[u8]) -> Result<FileAttr, Errno> {
         // Some programs keep inode numbers in signed integers.
         let file = FileId(getrandom::u64().map_err(|_| Errno::EIO)? >> 1);
-        let (owner, target) = ((by.uid, by.gid), target.to_vec());
+        let owner = (by.uid, by.gid);
+        let target = target.to_vec();
         found(self.ask(FileRequest::Create {
             entry,
             file,
@@ -172,10 +173,8 @@ impl Filesystem for Folder {
         owner: Owner,
         reply: ReplyEntry,
     ) {
-        let (mode, target) = (
-            FileType::Symlink.as_raw_mode(),
-            target.as_os_str().as_bytes(),
-        );
+        let mode = FileType::Symlink.as_raw_mode();
+        let target = target.as_os_str().as_bytes();
         reply_entry(reply, self.make(entry(parent, name), mode, owner, target));
     }
 
@@ -224,7 +223,8 @@ impl Filesystem for Folder {
         if !RenameFlags::RENAME_NOREPLACE.contains(flags) {
             return reply.error(Errno::EINVAL);
         }
-        let (from, to) = (entry(parent, name), entry(new_parent, new_name));
+        let from = entry(parent, name);
+        let to = entry(new_parent, new_name);
         let request = FileRequest::Rename {
             from,
             to,
@@ -267,7 +267,8 @@ impl Filesystem for Folder {
         _: Option<LockOwner>,
         reply: ReplyWrite,
     ) {
-        let (mut member, file) = (self.member.lock(), FileId(ino.0));
+        let mut member = self.member.lock();
+        let file = FileId(ino.0);
         // An append gets no offset, because only the volume's coordinator knows where the file
         // ends.
         let offset = Some(offset).filter(|_| !has(flags.0, OFlags::APPEND));
@@ -295,7 +296,8 @@ impl Filesystem for Folder {
         _: bool,
         reply: ReplyEmpty,
     ) {
-        let (mut member, file) = (self.member.lock(), FileId(ino.0));
+        let mut member = self.member.lock();
+        let file = FileId(ino.0);
         let unlocked = owner.map_or(Ok(()), |LockOwner(owner)| member.unlock(file, owner));
         finish(reply, unlocked.and(member.close(file)));
     }

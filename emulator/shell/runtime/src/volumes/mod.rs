@@ -90,7 +90,8 @@ impl Volumes {
         for &disk in &options.shared {
             let mut mount = UnixStream::connect(socket)?;
             rhs::frames::write(&mut mount, &service::Request::AttachFolder { node, disk })?;
-            let (access, (replies, received)) = (Arc::default(), sync_channel(REPLIES_MAX));
+            let access = Arc::default();
+            let (replies, received) = sync_channel(REPLIES_MAX);
             let last = CallId {
                 node,
                 incarnation,
@@ -106,10 +107,8 @@ impl Volumes {
             let member = Arc::new(Mutex::new(Member::new(Box::new(move |it| {
                 link.exchange(it)
             }))));
-            let (folder, fuse) = (
-                folder::Folder::new(node, &member),
-                receive_descriptor(&mount)?,
-            );
+            let folder = folder::Folder::new(node, &member);
+            let fuse = receive_descriptor(&mount)?;
             let session = Session::from_fd(folder, fuse, SessionACL::All, Config::default())?;
             thread::spawn(move || session.run());
             let (changed, changes) = sync_channel(1);
@@ -175,7 +174,8 @@ struct Link {
 impl Link {
     fn exchange(&mut self, request: &Request) -> Option<Answer> {
         self.last.number += 1;
-        let (id, begun) = (self.last, Instant::now());
+        let id = self.last;
+        let begun = Instant::now();
         while begun.elapsed() < REQUEST_TIMEOUT {
             let access = *self.access.upgrade()?.lock();
             match access {

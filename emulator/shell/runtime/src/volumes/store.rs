@@ -49,7 +49,8 @@ impl Store {
             deleted: mount.join("deleted"),
         };
         if !store.deleted.try_exists()? {
-            let (root, like) = (store.live.join(name_of(ROOT)), mount.metadata()?);
+            let root = store.live.join(name_of(ROOT));
+            let like = mount.metadata()?;
             fs::create_dir_all(&root)?;
             lchown(&root, Some(like.uid()), Some(like.gid()))?;
             fs::set_permissions(root, like.permissions())?;
@@ -121,7 +122,8 @@ impl Store {
     }
 
     pub(super) fn read(&self, file: FileId, offset: u64, size: usize) -> io::Result<Vec<u8>> {
-        let (mut file, mut data) = (self.content(file)?, Vec::with_capacity(size));
+        let mut file = self.content(file)?;
+        let mut data = Vec::with_capacity(size);
         file.seek(SeekFrom::Start(offset))?;
         file.take(size as u64).read_to_end(&mut data)?;
         Ok(data)
@@ -247,7 +249,8 @@ impl Store {
             rustix::fs::utimensat(CWD, &path, &times, AtFlags::SYMLINK_NOFOLLOW)?;
         }
         if !metadata.is_symlink() {
-            let (opened, mode) = (File::open(path)?, change.mode.map(Permissions::from_mode));
+            let opened = File::open(path)?;
+            let mode = change.mode.map(Permissions::from_mode);
             mode.map_or(Ok(()), |it| opened.set_permissions(it))?;
             opened.sync_all()?;
         }
@@ -261,7 +264,8 @@ impl Store {
         target: &[u8],
         writer: Writer,
     ) -> io::Result<()> {
-        let (path, kind) = (self.live.join(name_of(file)), FileType::from_raw_mode(mode));
+        let path = self.live.join(name_of(file));
+        let kind = FileType::from_raw_mode(mode);
         // The previous coordinator may have created the file without linking it.
         if_found(remove(&path))?;
         match kind {
@@ -310,7 +314,8 @@ impl Store {
     fn list(&self, directory: FileId, from: u64) -> io::Result<Answer> {
         let mut opened = File::open(self.directory(directory)?)?;
         opened.seek(SeekFrom::Start(from))?;
-        let (mut buffer, mut all) = ([MaybeUninit::uninit(); 4_096], Vec::new());
+        let mut buffer = [MaybeUninit::uninit(); 4_096];
+        let mut all = Vec::new();
         let mut entries = RawDir::new(opened, &mut buffer);
         while let Some(found) = entries
             .next()
@@ -327,7 +332,8 @@ impl Store {
             } else {
                 self.lookup(&entry)?
             };
-            let (mode, next) = (self.find(file)?.1.mode(), found.next_entry_cookie());
+            let mode = self.find(file)?.1.mode();
+            let next = found.next_entry_cookie();
             all.push(Listed {
                 name: entry.name,
                 file,
@@ -382,7 +388,8 @@ fn append_offset(
     data: &[u8],
     ((node, run), number): (Writer, u64),
 ) -> io::Result<u64> {
-    let (name, length) = (format!("{APPEND}{}", node.number()), file.metadata()?.len());
+    let name = format!("{APPEND}{}", node.number());
+    let length = file.metadata()?.len();
     let mut bytes = [0; 32];
     let latest: Option<((Incarnation, u64), u64)> =
         match rustix::fs::fgetxattr(file, &name, &mut bytes) {

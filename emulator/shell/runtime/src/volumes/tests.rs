@@ -58,17 +58,16 @@ impl Bench {
     }
 
     fn member(&self, node: NodeId) -> Member {
-        let (served, mut id) = (
-            Arc::clone(&self.served),
-            CallId {
-                node,
-                incarnation: Incarnation::default(),
-                number: 0,
-            },
-        );
+        let served = Arc::clone(&self.served);
+        let mut id = CallId {
+            node,
+            incarnation: Incarnation::default(),
+            number: 0,
+        };
         Member::new(Box::new(move |request| {
             id.number += 1;
-            let ((coordinator, members), request) = (&mut *served.lock(), request.clone());
+            let (coordinator, members) = &mut *served.lock();
+            let request = request.clone();
             let call = Call { id, request };
             coordinator.serve(*members, &call);
             Some(coordinator.serve(*members, &call)?.answer)

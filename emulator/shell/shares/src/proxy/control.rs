@@ -21,7 +21,8 @@ impl<'a> Control<'a> {
     pub(super) fn read(request: &'a [u8]) -> Option<Self> {
         let body = request.get(HEADER_BYTES..)?;
         let place = |at| usize::try_from(number(body, at, 4)).ok();
-        let (start, length) = (place(24)?, place(28)?);
+        let start = place(24)?;
+        let length = place(28)?;
         let input = match length {
             0 => &[],
             _ => request.get(start..start.checked_add(length)?)?,

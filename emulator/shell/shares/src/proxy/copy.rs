@@ -117,10 +117,8 @@ impl CopyRequest {
             while copied.chunk_bytes < chunk.length {
                 let done = u64::from(copied.chunk_bytes);
                 let piece = PIECE.min(chunk.length - copied.chunk_bytes);
-                let (from, to) = (
-                    chunk.from.saturating_add(done),
-                    chunk.to.saturating_add(done),
-                );
+                let from = chunk.from.saturating_add(done);
+                let to = chunk.to.saturating_add(done);
                 match self.copy_piece(way, from, to, piece).await? {
                     Ok(0) => return Ok((status::INSUFFICIENT_RESOURCES, copied)),
                     Ok(count) => {
@@ -180,7 +178,8 @@ async fn read(way: &Way, file: File, offset: u64, length: u32) -> io::Result<Res
     let answer = ask(way, command::READ, file, &body).await?;
     Ok(answer.map(|answer| {
         let place = |at, length| usize::try_from(number(&answer, HEADER_BYTES + at, length));
-        let (start, length) = (place(2, 1).unwrap_or(0), place(4, 4).unwrap_or(0));
+        let start = place(2, 1).unwrap_or(0);
+        let length = place(4, 4).unwrap_or(0);
         let data = answer.get(start..start.saturating_add(length));
         data.unwrap_or_default().to_vec()
     }))

@@ -143,10 +143,12 @@ impl Keys {
     pub(super) fn open(&self, sealed: &[u8]) -> Option<Vec<u8>> {
         let cipher = self.cipher?;
         let (header, body) = sealed.split_at_checked(TRANSFORM_HEADER)?;
-        let (tag, signed) = (header.get(4..SIGNED_FROM)?, header.get(SIGNED_FROM..)?);
+        let tag = header.get(4..SIGNED_FROM)?;
+        let signed = header.get(SIGNED_FROM..)?;
         let nonce = signed.get(..cipher.nonce_bytes())?;
         let mut message = body.to_vec();
-        let (key, tag) = (&self.reading.into(), tag.into());
+        let key = &self.reading.into();
+        let tag = tag.into();
         let opened = match cipher {
             Cipher::Ccm => Aes128Ccm::new(key).decrypt_in_place_detached(
                 nonce.into(),

@@ -254,7 +254,8 @@ impl Link {
             return self.way.send(frame, waits).await;
         };
         if let Some(waiting) = waits.pop() {
-            let (way, to) = (self.way.clone(), Arc::clone(&self.to));
+            let way = self.way.clone();
+            let to = Arc::clone(&self.to);
             let errand = Errand::new(way, to, waiting, frame, &self.cancelled);
             self.errands.spawn(errand.run(kind));
         }

@@ -39,7 +39,8 @@ fn sound(file: &[u8], name: &[u8]) -> Vec<(u64, Vec<u8>)> {
 
 /// Returns valid bodies of READ, WRITE, LOCK, IOCTL and CHANGE_NOTIFY.
 fn on_contents(file: &[u8]) -> Vec<(u64, Vec<u8>)> {
-    let (long, none) = (LONG.to_le_bytes(), [0; 16]);
+    let long = LONG.to_le_bytes();
+    let none = [0; 16];
     let read = [&[49, 0, 0, 0][..], &long, &[0; 8], file, &[0; 17]];
     let write = [
         &[49, 0, 112, 0, 5, 0, 0, 0][..],
@@ -130,7 +131,8 @@ fn spoil(body: &mut Vec<u8>, rng: &mut Rng) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn whatever_clients_say_nothing_panics_and_the_next_one_is_served() {
     let panics = Arc::new(AtomicUsize::new(0));
-    let (seen, usual) = (Arc::clone(&panics), panic::take_hook());
+    let seen = Arc::clone(&panics);
+    let usual = panic::take_hook();
     panic::set_hook(Box::new(move |what| {
         seen.fetch_add(1, Ordering::Relaxed);
         usual(what);

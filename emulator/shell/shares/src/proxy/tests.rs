@@ -41,7 +41,8 @@ async fn a_new_file_is_to_be_archived_and_is_the_same_in_capitals() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_lock_waits_until_the_range_is_free_or_its_client_gives_up() {
     let (_shares, _root, at) = server().await;
-    let (mut one, mut two) = (Talker::log_on(at).await, Talker::log_on(at).await);
+    let mut one = Talker::log_on(at).await;
+    let mut two = Talker::log_on(at).await;
     let first = one.open(&utf16("file")).await.unwrap();
     let second = two.open(&utf16("file")).await.unwrap();
     let exclusive = lock(&first, EXCLUSIVE);

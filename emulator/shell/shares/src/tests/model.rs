@@ -81,7 +81,9 @@ fn draw(random: &mut Rng, tree: &Tree) -> Operation {
             _ => name,
         }
     };
-    let (old, other, new) = (place(true), place(true), place(false));
+    let old = place(true);
+    let other = place(true);
+    let new = place(false);
     match below(12) {
         0..=2 => Operation::Create(new, below(3) == 0),
         3 => Operation::Overwrite(if below(2) == 0 { old } else { new }),
@@ -172,11 +174,13 @@ async fn perform(share: &dyn ShareBackend, operation: &Operation) -> SmbResult<(
 
 /// Returns what a client sees, but for the ballast.
 async fn read_tree(share: &dyn ShareBackend) -> Tree {
-    let (mut tree, mut folders) = (Tree::new(), vec![String::new()]);
+    let mut tree = Tree::new();
+    let mut folders = vec![String::new()];
     while let Some(folder) = folders.pop() {
         let handle = open(share, folder.trim_end_matches('\\'), OpenIntent::Open, true);
         for entry in handle.await.unwrap().list_dir(None).await.unwrap() {
-            let (name, at) = (entry.info.name.clone(), folder.clone() + &entry.info.name);
+            let name = entry.info.name.clone();
+            let at = folder.clone() + &entry.info.name;
             let data = match (entry.info.is_directory, entry.info.end_of_file) {
                 _ if name == "ballast" => continue,
                 (true, _) => None,
@@ -236,7 +240,8 @@ async fn is_documented(
 
 /// Plays one sequence, and returns the tree and the refusals that the model has not foreseen.
 async fn play(share: &dyn ShareBackend, kind: Kind, seed: u64) -> (Tree, Vec<SmbError>) {
-    let (mut random, mut refusals) = (Rng::new(seed, 1), Vec::new());
+    let mut random = Rng::new(seed, 1);
+    let mut refusals = Vec::new();
     let mut tree = read_tree(share).await;
     for step in 0..STEPS {
         let operation = draw(&mut random, &tree);

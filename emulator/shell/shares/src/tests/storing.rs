@@ -57,7 +57,8 @@ impl BlockDisk for Memory {
         Ok(())
     }
     fn write(&mut self, lba: u64, from: &[u8]) -> io::Result<()> {
-        let (at, mut disk) = (usize::try_from(lba).unwrap() * 512, self.0.lock());
+        let at = usize::try_from(lba).unwrap() * 512;
+        let mut disk = self.0.lock();
         disk.1 = disk.1.checked_sub(1).ok_or(ErrorKind::PermissionDenied)?;
         disk.0[at..][..from.len()].copy_from_slice(from);
         Ok(())
@@ -215,7 +216,8 @@ async fn a_file_that_cannot_grow_by_more_than_the_cache_holds_stays_as_it_was() 
     let disk = Memory::new(48 << 20);
     let (share, mut unmounted) = disk.share().await;
     put(&share, "a", b"1").await;
-    let (before, room) = (disk.bytes(), free(&share).await);
+    let before = disk.bytes();
+    let room = free(&share).await;
     let file = open(&share, "a", OpenIntent::Open, false).await.unwrap();
     assert!(matches!(
         file.truncate(room + 513).await,

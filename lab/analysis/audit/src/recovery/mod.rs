@@ -167,7 +167,8 @@ impl<'a> DamagedCopy<'a> {
     }
 
     fn availability_group(&self, role: &str) -> Option<&ResourceInfo> {
-        let (role, mut all) = (self.role(role)?, self.snapshot.resources.iter());
+        let role = self.role(role)?;
+        let mut all = self.snapshot.resources.iter();
         all.find(|it| it.group == *role && it.replicas.is_some())
     }
 
@@ -189,7 +190,8 @@ impl<'a> DamagedCopy<'a> {
 
     /// Returns whether an object works in a simulation; `None` if the copy lacks it.
     fn is_up(&self, session: &Session, target: &DownObject) -> Option<bool> {
-        let (world, observer) = (session.world(), session.observer());
+        let world = session.world();
+        let observer = session.observer();
         let is_online = |id| observer.resource(id).state() == Some(ResourceState::Online);
         Some(match target {
             DownObject::Cluster => !observer.quorate().is_empty(),

@@ -80,7 +80,8 @@ impl Rehearsal {
         let stopped = after(cluster, steps::Scene::of(cluster, incident)?.stops())?;
         let cluster = stopped.as_ref().unwrap_or(cluster);
         let scene = steps::Scene::of(cluster, incident)?;
-        let (steps, mut all) = (scene.fault()?, Vec::new());
+        let steps = scene.fault()?;
+        let mut all = Vec::new();
         for placement in scene.placements()? {
             let mut subject = continued(cluster.subject(), placement)?;
             subject.keeps_log = true;
@@ -107,7 +108,9 @@ impl Rehearsal {
         }
         let (outcome, session) = trial::of_steps(&baseline, steps)?;
         let world: &dyn Backend = session.world();
-        let (plan, entries, start) = (&world.plan, world.log.entries(), world.wall_start());
+        let plan = &world.plan;
+        let entries = world.log.entries();
+        let start = world.wall_start();
         Ok(Self {
             lab: trial::lab_of_steps(&baseline, &incident.to_string(), steps, None)?,
             logs: cluster_log::files_of_all(plan, entries, start),

@@ -50,7 +50,8 @@ impl<'a> Scene<'a> {
 
     /// Returns the steps that start what ran before the fault, and is down in a later listing.
     pub(super) fn starts(&self) -> Result<Vec<Step>, Error> {
-        let (fault, later) = (&self.incident.fault, &self.incident.lost_after);
+        let fault = &self.incident.fault;
+        let later = &self.incident.lost_after;
         let is_down = |it: &&ResourceInfo| it.state != ResourceState::Online;
         let mut nodes = self.sides()?.0;
         nodes.extend(later.iter().filter_map(|it| match it {
@@ -245,7 +246,8 @@ impl<'a> Scene<'a> {
         let found =
             found.ok_or_else(|| lacks(&format!("resource {}", real.unwrap_or("of that type"))))?;
         let disk = found.disk.as_deref().unwrap_or_default();
-        let (group, resource) = (found.group.clone(), found.name.clone());
+        let group = found.group.clone();
+        let resource = found.name.clone();
         let mut nodes = self.snapshot.nodes.iter().map(|node| &node.name);
         let sql = match fault {
             F::DiskOffline => return Ok(step::on_disk(disk, LunFault::Offline)),

@@ -160,7 +160,8 @@ impl Search<'_> {
     /// Opens the networks to clients on which addresses cannot come online (event 1223).
     pub(super) fn admit_clients(&self) -> Option<Remedy> {
         let played = self.by_role(self.snapshot);
-        let (mut names, mut steps) = (BTreeSet::new(), Vec::new());
+        let mut names = BTreeSet::new();
+        let mut steps = Vec::new();
         for address in &self.subject.model()?.closed_addresses {
             let own = played.get(&address.role).into_iter().flatten().copied();
             let own = Vec::from_iter(own.filter(|it| it.name == address.name));

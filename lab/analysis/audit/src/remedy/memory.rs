@@ -21,10 +21,8 @@ impl Search<'_> {
         let nodes = hosts.keys().map(|node| std::slice::from_ref(*node));
         let sites = self.baseline.zones.members.values().map(Vec::as_slice);
         let lacking = |lost: &[String]| shortfall_gib(&hosts, lost);
-        let (of_node, of_site) = (
-            nodes.map(lacking).max()?,
-            sites.map(lacking).max().unwrap_or(0),
-        );
+        let of_node = nodes.map(lacking).max()?;
+        let of_site = sites.map(lacking).max().unwrap_or(0);
         let grown = self.baseline.grown.as_deref().map(|it| self.hosts(it));
         let of_drain = grown.iter().flat_map(|hosts| {
             hosts

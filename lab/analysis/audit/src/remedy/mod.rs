@@ -230,7 +230,9 @@ pub(crate) fn remedy(
 }
 
 fn for_roles<'a>(cause: &str, changes: impl Iterator<Item = Change<'a>>) -> Option<Remedy> {
-    let (mut fix, mut steps, mut roles) = (Vec::new(), Vec::new(), BTreeSet::new());
+    let mut fix = Vec::new();
+    let mut steps = Vec::new();
+    let mut roles = BTreeSet::new();
     for change in changes {
         let role = Some(change.role.clone());
         fix.extend(change.lines.into_iter().map(|line| Command {

@@ -29,7 +29,8 @@ pub(crate) fn set_probe_port(address: &str, port: u64) -> String {
 impl<'a> Search<'a> {
     /// Lets the name of a role depend on any of its addresses, if it has left some out.
     pub(super) fn depend_on_any_address(&self) -> Option<Remedy> {
-        let (played, mut keys) = (self.by_role(self.snapshot), String::new());
+        let played = self.by_role(self.snapshot);
+        let mut keys = String::new();
         let change = |(role, loose): (&'a String, &Vec<ResourceInfo>)| {
             let own = played.get(role)?;
             let mut names = own
@@ -51,9 +52,11 @@ impl<'a> Search<'a> {
             keys += &format!("    {}:\n      resources:\n", quote(role));
             keys += &format!("        {}: {{ depends: {depends} }}\n", quote(&name.name));
             for it in loose {
-                let (kind, name) = (quote(&it.resource_type), quote(&it.name));
+                let kind = quote(&it.resource_type);
+                let name = quote(&it.name);
                 let value = |key| Some(quote(&it.private.get(key)?.to_string()));
-                let (address, network) = (value("Address")?, value("Network")?);
+                let address = value("Address")?;
+                let network = value("Network")?;
                 keys += &format!(
                     "        {name}: {{ type: {kind}, address: {address}, network: {network} }}\n"
                 );
@@ -63,7 +66,8 @@ impl<'a> Search<'a> {
                 string(self.subject.resource_name(name)),
                 string(&either(&|it| self.subject.resource_name(it).to_owned()))
             );
-            let (lines, steps) = (vec![line], Vec::new());
+            let lines = vec![line];
+            let steps = Vec::new();
             Some(Change { role, lines, steps })
         };
         let changes = self
@@ -85,7 +89,9 @@ impl<'a> Search<'a> {
         let port = |it: &ResourceInfo| it.private.get(PROBE_PORT)?.number().filter(|it| *it > 0);
         let taken = BTreeSet::from_iter(self.snapshot.resources.iter().filter_map(port));
         let mut free = probe_ports().filter(|it| !taken.contains(it));
-        let (mut used, mut keys, mut changes) = (BTreeSet::new(), String::new(), Vec::new());
+        let mut used = BTreeSet::new();
+        let mut keys = String::new();
+        let mut changes = Vec::new();
         let core = self.snapshot.resources.iter().filter(|it| it.core);
         used.extend(core.filter_map(port));
         for (role, own) in self.by_role(self.snapshot) {
@@ -123,7 +129,8 @@ impl<'a> Search<'a> {
     /// Advises to create the virtual switches that hosts lack, or to make them external. Their
     /// adapters are not known, so there is no command.
     pub(super) fn add_switches(&self) -> Option<Remedy> {
-        let (played, mut missing) = (self.by_role(self.snapshot), BTreeSet::new());
+        let played = self.by_role(self.snapshot);
+        let mut missing = BTreeSet::new();
         let change = |(role, switches): (&'a String, &'a Vec<MissingSwitch>)| {
             let nodes = Vec::from_iter(switches.iter().map(|it| &it.node));
             let steps = Self::own(played.get(role)?, &nodes);

@@ -167,10 +167,8 @@ impl<'a> Search<'a> {
     fn lines(&self, partner: &Partner<'_>) -> Vec<String> {
         let group = partner.group;
         let line = |node: &String| {
-            let (group_path, replica) = (
-                self.group_path(group, partner.primary),
-                server_of(group, node),
-            );
+            let group_path = self.group_path(group, partner.primary);
+            let replica = server_of(group, node);
             let path = format!(
                 r"{group_path}\AvailabilityReplicas\{}",
                 replica.replace('\\', "%5C")

@@ -125,8 +125,10 @@ impl<'a> Search<'a> {
     /// Advises to replicate the disks that only one site reaches. That needs disks at the other
     /// site, so there is no command.
     pub(super) fn replicate_disks(&self) -> Option<Remedy> {
-        let (played, listed) = (self.by_role(self.snapshot), self.by_role(self.listed));
-        let (mut steps, mut disks) = (Vec::new(), Vec::new());
+        let played = self.by_role(self.snapshot);
+        let listed = self.by_role(self.listed);
+        let mut steps = Vec::new();
+        let mut disks = Vec::new();
         for (role, unreplicated) in &self.subject.model()?.unreplicated {
             let (Some(played), Some(listed)) = (played.get(role), listed.get(role)) else {
                 continue;
@@ -148,7 +150,8 @@ impl<'a> Search<'a> {
     /// Advises to install SQL Server on more nodes. Only its setup can do that, so there is no
     /// command.
     pub(super) fn install_elsewhere(&self) -> Option<Remedy> {
-        let (played, all) = (self.by_role(self.snapshot), self.capable(&[]));
+        let played = self.by_role(self.snapshot);
+        let all = self.capable(&[]);
         let change = |(role, own): Resources<'a>| {
             let is_confined = self.capable(&own).len() < all.len()
                 && !own.iter().any(|it| kind_of(it).is_replicated());
@@ -166,7 +169,8 @@ impl<'a> Search<'a> {
     }
 
     pub(super) fn share_files(&self) -> Option<Remedy> {
-        let (played, listed) = (self.by_role(self.snapshot), self.by_role(self.listed));
+        let played = self.by_role(self.snapshot);
+        let listed = self.by_role(self.listed);
         let volume = self
             .listed
             .resources
@@ -180,10 +184,8 @@ impl<'a> Search<'a> {
             let nodes: Vec<&String> = self.capable(&[]).into_iter().filter(may_own).collect();
             let machine = own.iter().find(|it| kind_of(it).is_machine())?;
             let name = machine_name(self.subject.resource_name(machine));
-            let (host, file) = (
-                &self.snapshot.group(role)?.owner,
-                file.replace(char::is_control, "?"),
-            );
+            let host = &self.snapshot.group(role)?.owner;
+            let file = file.replace(char::is_control, "?");
             let line = |volume| {
                 format!(
                     "Move-VMStorage -ComputerName {} -Name {} -DestinationStoragePath {}  # now \

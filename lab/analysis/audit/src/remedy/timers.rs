@@ -87,7 +87,8 @@ impl Search<'_> {
         let old = self.with_parameter(name).map(|(_, value)| value).min()?;
         let new = old * factor;
         let lower = self.with_parameter(name).filter(|(_, value)| *value < new);
-        let (mut lines, mut steps) = (Vec::new(), Vec::new());
+        let mut lines = Vec::new();
+        let mut steps = Vec::new();
         for (resource, _) in lower {
             let real = string(self.subject.resource_name(resource));
             lines.push(format!(

@@ -120,14 +120,16 @@ fn longest(overlaps: Vec<Overlap>) -> Option<Overlap> {
 pub(crate) fn worst(baseline: &Baseline, failure: &Failure) -> Result<Outcome, Error> {
     let _span = info_span!("failure", of = %failure.words(None)).entered();
     let baseline = baseline.before(failure);
-    let (mut worst, mut best) = (None::<Outcome>, None);
+    let mut worst = None::<Outcome>;
+    let mut best = None;
     let rank = |it: &Outcome| {
         (
             it.damage(),
             it.roles.values().map(|it| it.total.as_secs()).max(),
         )
     };
-    let (variants, mut overlaps) = (variants(baseline, failure), Vec::new());
+    let variants = variants(baseline, failure);
+    let mut overlaps = Vec::new();
     for (at, variant) in variants.iter().enumerate() {
         let outcome = Outcome {
             variant: at,
@@ -358,7 +360,8 @@ impl<'a> FailureRun<'a> {
     }
 
     fn poll(&mut self) {
-        let (now, observer) = (self.now(), self.session.observer());
+        let now = self.now();
+        let observer = self.session.observer();
         let mut events = Vec::new();
         let touched = self.session.world().roles_to_check(&mut self.cursor).roles;
         let roles = &self.baseline.roles;
@@ -370,10 +373,8 @@ impl<'a> FailureRun<'a> {
                     events.push(Event::Down(*id));
                 }
                 (true, Some(since)) => {
-                    let (world, downtime) = (
-                        self.session.world(),
-                        self.outcome.roles.entry(*id).or_default(),
-                    );
+                    let world = self.session.world();
+                    let downtime = self.outcome.roles.entry(*id).or_default();
                     downtime.total += now.since(since);
                     downtime.assumed +=
                         self.starts
@@ -399,7 +400,8 @@ impl<'a> FailureRun<'a> {
     }
 
     fn conclude(&mut self, drained: Option<&String>) -> Outcome {
-        let (now, world) = (self.now(), self.session.world());
+        let now = self.now();
+        let world = self.session.world();
         let flapping = self
             .back
             .iter()
@@ -410,7 +412,8 @@ impl<'a> FailureRun<'a> {
             (downtime.total, downtime.stays_down) = (downtime.total + now.since(*since), true);
         }
         if let Some(node) = drained.and_then(|it| world.plan.names.node(it)) {
-            let (roles, observer) = (self.baseline.roles.keys().copied(), self.session.observer());
+            let roles = self.baseline.roles.keys().copied();
+            let observer = self.session.observer();
             self.outcome.undrained = roles
                 .filter(|it| {
                     observer.group(*it).owner() == Some(node) && !self.down.contains_key(it)

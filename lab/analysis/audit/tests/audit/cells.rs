@@ -40,7 +40,8 @@ const HARMLESS: [(&str, &str, &str); 22] = [
 
 #[test]
 fn an_unknown_value_or_column_prevents_a_pass_unless_it_is_harmless() {
-    let (sound, mut cells) = (sound(), BTreeMap::<_, Vec<_>>::new());
+    let sound = sound();
+    let mut cells = BTreeMap::<_, Vec<_>>::new();
     for (_, cluster) in &sound {
         for (section, rows) in cluster.file.as_object().unwrap() {
             for (row, object) in rows.as_array().into_iter().flatten().enumerate() {
@@ -192,12 +193,14 @@ const WRAPS: [(&str, bool, Wrap); 8] = [
 
 #[test]
 fn a_wrapped_listing_keeps_its_verdict_or_does_not_pass() {
-    let (sound, weak, options) = (sound(), weak(), Options::default());
+    let sound = sound();
+    let weak = weak();
+    let options = Options::default();
     for (seed, (name, is_whole, wrap)) in test_depth::sample(3, (0..).zip(WRAPS)) {
         let mut rng = Rng::new(seed, 0);
         for _ in seeds(2) {
-            let ((kind, good), (cause, _, bad)) =
-                (rng.pick(&sound).unwrap(), rng.pick(&weak).unwrap());
+            let (kind, good) = rng.pick(&sound).unwrap();
+            let (cause, _, bad) = rng.pick(&weak).unwrap();
             assert!(!passes(&wrapped(bad, wrap), &options), "{name}: {cause}");
             let text = wrapped(good, wrap);
             assert!(
@@ -233,7 +236,8 @@ fn logs_and_the_output_of_cluster_exe_are_named() {
         (log, "looksalive why"),
         (status, "looksalive import --commands"),
     ] {
-        let (name, bytes) = ("in".to_owned(), text.into());
+        let name = "in".to_owned();
+        let bytes = text.into();
         let problem = import::read(&[Input { name, bytes }]).unwrap_err();
         assert!(problem.hint.contains(hint), "{problem}");
     }

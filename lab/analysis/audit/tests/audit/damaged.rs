@@ -22,7 +22,8 @@ type Damaged<'a> = (Box<dyn Fn() -> String + 'a>, String);
 type Edit = (Range<usize>, String, String);
 
 pub(crate) fn passes(text: &str, options: &Options) -> bool {
-    let (name, bytes) = ("cluster".to_owned(), text.into());
+    let name = "cluster".to_owned();
+    let bytes = text.into();
     let subject =
         import::read(&[Input { name, bytes }]).and_then(|it| Subject::of_listing(it, None));
     let audit = subject
@@ -38,7 +39,8 @@ fn changed<'a>(
     what: &str,
     change: impl Fn(&mut Value) + 'a,
 ) -> Damaged<'a> {
-    let (what, path) = (format!("{path}{what}"), path.to_owned());
+    let what = format!("{path}{what}");
+    let path = path.to_owned();
     let write = move || {
         let mut file = file.clone();
         change(file.pointer_mut(&path).unwrap());
@@ -100,7 +102,8 @@ fn damaged_sessions(cluster: &Cluster, damage: fn(&str) -> Vec<Edit>) -> Vec<Dam
         for (section, output) in cluster.outputs(in_tables) {
             let output = Rc::new(output);
             for (range, text, what) in damage(&output) {
-                let (session, output) = (Rc::clone(&session), Rc::clone(&output));
+                let session = Rc::clone(&session);
+                let output = Rc::clone(&output);
                 let write = move || {
                     let parts = [&output[..range.start], &text, &output[range.end..]];
                     session.replace(output.as_str(), &parts.concat())

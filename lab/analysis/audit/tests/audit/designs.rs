@@ -200,10 +200,8 @@ fn the_collected_file_of_a_healthy_cluster_passes() {
         let release = *rng
             .pick(&["2012", "2012r2", "2016", "2019", "2022", "2025"])
             .unwrap();
-        let (nodes, sites) = (
-            *rng.pick(&[2, 3, 4, 5]).unwrap(),
-            *rng.pick(&[1, 1, 2]).unwrap(),
-        );
+        let nodes = *rng.pick(&[2, 3, 4, 5]).unwrap();
+        let sites = *rng.pick(&[1, 1, 2]).unwrap();
         let mut witnesses = vec![Witness::Disk, SHARE, Witness::Share("10.1.0.250")];
         witnesses.extend((release >= "2016").then_some(Witness::Cloud));
         witnesses.extend((nodes > 2).then_some(Witness::None));
@@ -244,7 +242,8 @@ fn the_failure_of_a_resource_and_a_cold_start_show_the_policies_of_a_role() {
             1,
         ),
     ] {
-        let (sound, options) = (instance(2, SHARE), counting(kind));
+        let sound = instance(2, SHARE);
+        let options = counting(kind);
         assert_eq!(audit_of(&sound, &options).verdict, Verdict::Passed);
         let report = audit_of(&sound.with(section, SALES, name, value), &options);
         assert_eq!(report.verdict, Verdict::Failed, "{report}");
@@ -291,7 +290,8 @@ fn an_array_on_a_node_fails_with_it() {
 #[test]
 fn a_command_line_reaches_no_report_and_no_replay() {
     let mut cluster = instance(2, Witness::None).server("Generic Application", "APP", 1);
-    let (object, line) = ("Generic Application (APP)", "app.exe /password:hunter2");
+    let object = "Generic Application (APP)";
+    let line = "app.exe /password:hunter2";
     cluster.add(
         "ClusterParameter",
         json!({ "ClusterObject": object, "Name": "CommandLine", "Value": line }),

@@ -36,7 +36,8 @@ impl Generator {
 
     fn lab(seed: u64) -> String {
         let mut rng = Rng::new(seed, 0);
-        let (nodes, has_sites) = (rng.between(2, 5), rng.below(3) == 0);
+        let nodes = rng.between(2, 5);
+        let has_sites = rng.below(3) == 0;
         let mut it = Self {
             rng,
             nodes,
@@ -101,7 +102,8 @@ impl Generator {
     }
 
     fn group(&mut self, number: u64) -> String {
-        let (one, other) = (self.node(), self.node());
+        let one = self.node();
+        let other = self.node();
         let owners = self
             .rarely(&[
                 "owners: { preferred: [A] }",
@@ -398,7 +400,8 @@ fn of_many_roles_with_anti_affinity_the_one_without_a_free_node_fails_for_itself
         )
     };
     let pair = |number: usize| {
-        let (class, other) = (format!("c{number}"), if number == 20 { "n2" } else { "n3" });
+        let class = format!("c{number}");
+        let other = if number == 20 { "n2" } else { "n3" };
         role(format!("a{number}"), &class, "n1, n2") + &role(format!("b{number}"), &class, other)
     };
     let text = format!(

@@ -35,7 +35,8 @@ fn the_loss_of_a_node_ends_as_the_head_says_in_the_lab_and_in_the_audit() {
         let [name, node, code] = row.split('\t').collect::<Vec<_>>()[..] else {
             panic!("{row}")
         };
-        let (text, is_harmed) = (fixture(name), code == "1");
+        let text = fixture(name);
+        let is_harmed = code == "1";
         assert_eq!(
             run(&lab_file(&text, Some(node))).verdict,
             verdict_of(is_harmed),

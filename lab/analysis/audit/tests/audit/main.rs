@@ -31,7 +31,8 @@ fn seeds(full: u64) -> std::ops::Range<u64> {
 }
 
 fn read(text: &str) -> Listed {
-    let (name, bytes) = ("cluster.txt".to_owned(), text.into());
+    let name = "cluster.txt".to_owned();
+    let bytes = text.into();
     import::read(&[Input { name, bytes }]).unwrap_or_else(|why| panic!("{why}\n{text}"))
 }
 

@@ -28,15 +28,14 @@ fn change(cluster: &mut Cluster, rng: &mut Rng) -> (String, String) {
     let roles = names(cluster, "ClusterGroup", |it| it["Name"] != "Cluster Group");
     let role = rng.pick(&roles).unwrap().clone();
     let own = names(cluster, "ClusterResource", |it| it["OwnerGroup"] == *role);
-    let (at, nodes) = (
-        usize::try_from(rng.below(own.len() as u64)).unwrap(),
-        names(cluster, "ClusterNode", |_| true),
-    );
+    let at = usize::try_from(rng.below(own.len() as u64)).unwrap();
+    let nodes = names(cluster, "ClusterNode", |_| true);
     let name = own[at].as_str();
     let mut some =
         |all: &[String]| Vec::from_iter(all.iter().filter(|_| rng.below(2) == 0).cloned());
     // Only earlier resources become providers, so that there is no cycle.
-    let (owners, providers) = (some(&nodes), some(&own[..at]));
+    let owners = some(&nodes);
+    let providers = some(&own[..at]);
     let mut one = |all: &[&str]| json!(rng.pick(all).unwrap());
     let state = one(&["Offline", "Failed", "Online Pending", "Offline Pending"]);
     let kind = one(&[
@@ -94,7 +93,8 @@ fn change(cluster: &mut Cluster, rng: &mut Rng) -> (String, String) {
 
 #[test]
 fn every_legal_change_gets_an_answer_that_covers_the_other_roles() {
-    let (designs, mut wrong) = (sound(), Vec::new());
+    let designs = sound();
+    let mut wrong = Vec::new();
     for seed in seeds(60) {
         let mut rng = Rng::new(seed, 0);
         let (design, mut cluster) = rng.pick(&designs).unwrap().clone();

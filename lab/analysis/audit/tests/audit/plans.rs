@@ -112,7 +112,8 @@ fn the_plan_of_each_collected_design_passes() {
 
 #[test]
 fn a_plan_passes_unless_the_audit_does_not() {
-    let (mut all, mut passed) = ([fixtures("audit"), fixtures("listings")].concat(), 0);
+    let mut all = [fixtures("audit"), fixtures("listings")].concat();
+    let mut passed = 0;
     let sample = [
         "instance-with-group-for-dr.txt",
         "votes-at-the-dr-site.txt",
@@ -251,7 +252,8 @@ fn the_groups_of_windows_are_moved_only_by_name_and_hidden_ones_are_not_in_the_l
 #[test]
 fn of_many_guests_as_few_are_migrated_as_try_each_volume_on_each_host() {
     let listing = design("hyperv-san.json");
-    let (plan, snapshot) = (plan_of(&listing, 0), read(&listing).snapshot);
+    let plan = plan_of(&listing, 0);
+    let snapshot = read(&listing).snapshot;
     let volumes = snapshot.resources.iter().filter(|it| it.shared_volume);
     assert_eq!(
         plan.matches("do: migrate").count(),

@@ -59,7 +59,8 @@ fn a_degraded_mirror_survives_the_loss_of_a_node_only_with_a_third_copy() {
         let cluster = azure_local(nodes).with("VirtualDisk", "guests", "HealthStatus", "Warning");
         cluster.audit(&Options::default())
     };
-    let (two, four) = (degraded(2), degraded(4));
+    let two = degraded(2);
+    let four = degraded(4);
     assert_eq!(
         (two.verdict, four.verdict),
         (Verdict::Failed, Verdict::Inconclusive),

@@ -22,7 +22,8 @@ fn assert_only_finding(cluster: &Cluster, kind: FindingKind, fix: &str) {
     assert!(offered.contains(fix), "{report}");
     assert!(report.html().contains("Fix, not simulated"));
     assert!(!report.to_string().contains("error:"), "{report}");
-    let (cause, roles) = (report.headline(finding), json!(finding.roles));
+    let cause = report.headline(finding);
+    let roles = json!(finding.roles);
     let entry = format!("findings: [{{ cause: '{cause}', roles: {roles}, reason: known }}]");
     let report = accepted::audit(cluster, &entry);
     assert_eq!(report.verdict, Verdict::Passed, "{entry}: {report}");

@@ -285,7 +285,8 @@ fn no_green_verdict_stands_above_a_finding_and_a_name_keeps_its_line() {
     let role = "SQL Server (A\nB)";
     let cluster = Cluster::new("2019", 2, 1, SHARE).server("SQL Server", "A\nB", 1);
     let report = audit_of(&cluster.with("ClusterGroup", role, "FailoverThreshold", 0));
-    let (text, page) = (report.to_string(), report.html());
+    let text = report.to_string();
+    let page = report.html();
     assert!(
         report
             .summary()

@@ -170,10 +170,8 @@ impl Cluster {
 
     /// A network name with an address at each site.
     fn name(&mut self, resource: &str, name: &str) {
-        let (host, mut all) = (
-            100 + self.file["ClusterGroup"].as_array().unwrap().len(),
-            Vec::new(),
-        );
+        let host = 100 + self.file["ClusterGroup"].as_array().unwrap().len();
+        let mut all = Vec::new();
         for site in 1..=self.sites {
             let address = format!("IP Address {site} ({name})");
             self.resource(&address, "IP Address", "");
@@ -191,7 +189,8 @@ impl Cluster {
 
     /// A failover cluster instance of SQL Server, or a file server.
     pub(crate) fn server(mut self, kind: &str, name: &str, owner: usize) -> Self {
-        let (role, disk) = (format!("{kind} ({name})"), format!("Data of {name}"));
+        let role = format!("{kind} ({name})");
+        let disk = format!("Data of {name}");
         self.group(&role, owner);
         self.name(name, name);
         self.resource(&disk, "Physical Disk", "");
@@ -253,7 +252,8 @@ impl Cluster {
 
     /// A shared volume, and on each host of 64 GiB a machine `vmN` of 16 GiB.
     pub(crate) fn hyper_v(mut self) -> Self {
-        let (volume, root) = ("Cluster Virtual Disk (guests)", r"C:\ClusterStorage\guests");
+        let volume = "Cluster Virtual Disk (guests)";
+        let root = r"C:\ClusterStorage\guests";
         self.add(
             "ClusterSharedVolume",
             json!({ "Name": volume, "State": "Online", "OwnerNode": "N1", "Path": root }),
@@ -305,7 +305,8 @@ impl Cluster {
         name: &str,
         value: impl Into<Value>,
     ) -> Self {
-        let (rows, value) = (self.file[section].as_array_mut().unwrap(), value.into());
+        let rows = self.file[section].as_array_mut().unwrap();
+        let value = value.into();
         let is_it = |it: &&mut Value| it.as_object().unwrap().values().any(|it| it == key);
         let rows: Vec<_> = rows.iter_mut().filter(is_it).collect();
         assert!(!rows.is_empty(), "{section} has no {key}");

@@ -15,7 +15,8 @@ impl Model {
     /// Adds a caveat for each running role of an unknown type that keeps its data somewhere else
     /// than on a clustered disk, and one for a cluster without roles.
     pub(super) fn name_unjudged_data(&mut self) {
-        let (all, mut caveats) = (self.resources_by_group(), Vec::new());
+        let all = self.resources_by_group();
+        let mut caveats = Vec::new();
         let groups = self.snapshot.groups.iter();
         let mut roles = groups
             .filter(|it| !it.core && it.state != GroupState::Offline)

@@ -25,10 +25,8 @@ impl Model {
         self.find_unknown_votes();
         self.find_unknown_topology();
         self.find_unknown_storage();
-        let (positions, mut groups) = (
-            self.positions_by_group(),
-            std::mem::take(&mut self.snapshot.groups),
-        );
+        let positions = self.positions_by_group();
+        let mut groups = std::mem::take(&mut self.snapshot.groups);
         let runs = |it: &&mut GroupInfo| !it.core && it.state != GroupState::Offline;
         let may_part = groups.iter_mut().filter(runs).count() > 1;
         let is_enforced = self.find_unknown_cluster_settings(may_part);
@@ -234,7 +232,8 @@ impl Model {
             let mut states = resource.replicas.iter().flatten().map(|it| it.state);
             let is_state_lost = self.unknowns.expects(Kind::Replica)
                 || states.any(|it| it != ReplicaState::Unknown);
-            let (unknowns, name) = (&mut self.unknowns, &group.name);
+            let unknowns = &mut self.unknowns;
+            let name = &group.name;
             let mut stays = match () {
                 () if !resource.possible_owners.is_empty() => false,
                 // SQL Server sets the possible owners of an availability group from its replicas.

@@ -60,7 +60,8 @@ impl Model {
 
     /// Renames the core group, and removes Available Storage with its unused disks.
     fn replace_core_group(&mut self, name: Option<&str>) {
-        let (groups, resources) = (&mut self.snapshot.groups, &mut self.snapshot.resources);
+        let groups = &mut self.snapshot.groups;
+        let resources = &mut self.snapshot.resources;
         for group in groups.extract_if(.., |it| it.core && Some(it.name.as_str()) != name) {
             for unused in resources.extract_if(.., |it| it.group == group.name) {
                 self.notes.omit("unused disks", &unused.name);
@@ -221,10 +222,8 @@ impl Model {
     }
 
     pub(super) fn adapt_owners(&mut self) {
-        let (positions, mut groups) = (
-            self.positions_by_group(),
-            std::mem::take(&mut self.snapshot.groups),
-        );
+        let positions = self.positions_by_group();
+        let mut groups = std::mem::take(&mut self.snapshot.groups);
         for group in &mut groups {
             let own = positions.get(&group.name).map_or(&[][..], Vec::as_slice);
             let possible = self.possible_owners(group, own);

@@ -93,7 +93,8 @@ impl Model {
         expects_files: bool,
     ) {
         let all = &self.snapshot.resources;
-        let (machine, group) = (&all[at], all[at].group.clone());
+        let machine = &all[at];
+        let group = all[at].group.clone();
         let has_disk = own.iter().any(|it| all[*it].disk.is_some());
         let files = match machine.private.get(FILES) {
             Some(Value::Texts(files)) => files.as_slice(),
@@ -149,7 +150,8 @@ impl Model {
     /// migration there fails, and after a failover no client would reach the guest. A switch that
     /// is external on the owner must be so on the other node too.
     fn keep_near_switches(&mut self, at: usize, owner: &String) {
-        let (nodes, machine) = (&self.snapshot.nodes, &self.snapshot.resources[at]);
+        let nodes = &self.snapshot.nodes;
+        let machine = &self.snapshot.resources[at];
         let needed = switches(&machine.private, SWITCHES).unwrap_or_default();
         let is_inner = |node: &NodeInfo, name| has_switch(node, INNER_SWITCHES, name) == Some(true);
         let is_external = |node: &NodeInfo, name| {
@@ -173,10 +175,8 @@ impl Model {
         let lost = needed.iter().find(|name| {
             is_inner(home, name) && (is_cut_off || nodes.iter().any(|it| is_external(it, name)))
         });
-        let (role, lost) = (
-            machine.group.clone(),
-            lost.map(|it| MissingSwitch::on(home, it)),
-        );
+        let role = machine.group.clone();
+        let lost = lost.map(|it| MissingSwitch::on(home, it));
         self.cut_off_guests
             .extend(lost.map(|it| (role.clone(), it)));
         if missing.is_empty() {
@@ -288,7 +288,8 @@ impl Model {
         self.memory.extend(of_hosts);
         self.memory_in_use.clone_from(&self.memory);
         for ((at, owner), needs) in running.iter().zip(needs) {
-            let (machine, needs) = (&resources[*at], needs.unwrap_or(too_much));
+            let machine = &resources[*at];
+            let needs = needs.unwrap_or(too_much);
             let uses = size(&machine.private, [ASSIGNED; 2]).map_or(needs, mebibytes);
             for (sizes, size) in [(&mut self.memory, needs), (&mut self.memory_in_use, uses)] {
                 sizes.insert(format!("{}/{}", machine.group, machine.name), size);

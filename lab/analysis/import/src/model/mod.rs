@@ -130,7 +130,8 @@ impl Model {
             .lab
             .is_empty()
             .then(|| listed.coverage.clone());
-        let (snapshot, mut notes) = (listed.snapshot.clone(), listed.notes.clone());
+        let snapshot = listed.snapshot.clone();
+        let mut notes = listed.notes.clone();
         let generation = generation.unwrap_or_else(|| release(&snapshot, &mut notes));
         let mut model = Self {
             is_disk_only: snapshot.is_disk_only(),

@@ -151,10 +151,8 @@ impl Model {
     }
 
     fn rename_nodes(&mut self) -> Names {
-        let (mut names, snapshot) = (
-            Names::new(host, ["changed", "unchanged", "none"]),
-            &mut self.snapshot,
-        );
+        let mut names = Names::new(host, ["changed", "unchanged", "none"]);
+        let snapshot = &mut self.snapshot;
         snapshot
             .nodes
             .iter_mut()
@@ -193,7 +191,8 @@ impl Model {
     }
 
     fn rename_networks(&mut self) -> Names {
-        let (mut names, snapshot) = (Names::new(network, []), &mut self.snapshot);
+        let mut names = Names::new(network, []);
+        let snapshot = &mut self.snapshot;
         snapshot
             .networks
             .iter_mut()
@@ -212,7 +211,8 @@ impl Model {
     }
 
     fn rename_sites(&mut self) -> Names {
-        let (mut names, snapshot) = (Names::new(plain, []), &mut self.snapshot);
+        let mut names = Names::new(plain, []);
+        let snapshot = &mut self.snapshot;
         for domain in snapshot
             .fault_domains
             .iter()
@@ -240,10 +240,8 @@ impl Model {
     }
 
     fn rename_groups(&mut self) -> Names {
-        let (mut names, snapshot) = (
-            Names::new(object, [CORE_GROUP, AVAILABLE_STORAGE]),
-            &mut self.snapshot,
-        );
+        let mut names = Names::new(object, [CORE_GROUP, AVAILABLE_STORAGE]);
+        let snapshot = &mut self.snapshot;
         snapshot
             .groups
             .iter_mut()
@@ -265,7 +263,8 @@ impl Model {
     }
 
     fn rename_resources(&mut self, positions: &[usize]) {
-        let (mut names, all) = (Names::new(object, []), &mut self.snapshot.resources);
+        let mut names = Names::new(object, []);
+        let all = &mut self.snapshot.resources;
         for at in positions {
             let name = names.give(&all[*at].name);
             if name != all[*at].name {

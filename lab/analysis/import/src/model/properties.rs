@@ -119,7 +119,8 @@ impl Sieve<'_> {
     }
 
     fn private(&mut self, resource: &mut ResourceInfo) {
-        let (descriptor, generation) = (kind_of(resource).descriptor(), self.generation);
+        let descriptor = kind_of(resource).descriptor();
+        let generation = self.generation;
         let is_modelled = |it: &&Property| {
             it.is_in(generation)
                 && (matches!(it.in_lab, InLab::Key { .. } | InLab::Applied)
@@ -241,7 +242,8 @@ fn drop_early_retry(resource: &mut ResourceInfo, sieve: &mut Sieve<'_>) {
             .or(usual.as_ref())
             .and_then(Value::number)
     };
-    let (retry, period) = (number(RETRY), number("RestartPeriod"));
+    let retry = number(RETRY);
+    let period = number("RestartPeriod");
     if let Some(period) = period.filter(|_| retry < period) {
         sieve.notes.omit(
             "RetryPeriodOnFailure is raised to RestartPeriod",

@@ -131,10 +131,8 @@ impl Model {
     /// Changes a resource's type to a registered type, which only starts, stops and fails over, if
     /// a lab cannot have the resource with its real type.
     fn adapt_type(&mut self, at: usize, own: &[usize]) {
-        let (kind, all) = (
-            kind_of(&self.snapshot.resources[at]),
-            &mut self.snapshot.resources,
-        );
+        let kind = kind_of(&self.snapshot.resources[at]);
+        let all = &mut self.snapshot.resources;
         let providers = own.iter().map(|it| &all[*it]).filter(|it| {
             all[at]
                 .depends
@@ -258,7 +256,8 @@ impl Model {
         let Some(network) = self.network_of(resource, owner) else {
             return Vec::new();
         };
-        let (name, subnet) = (network.name.clone(), Subnet::of(network));
+        let name = network.name.clone();
+        let subnet = Subnet::of(network);
         let address = match (kind_of(resource), subnet) {
             (ResourceKind::IpAddress, Some(subnet)) => self.addresses.take(subnet, &listed),
             _ => listed

@@ -194,7 +194,8 @@ impl Model {
 
     /// Names each LUN after its resource. The witness comes first, which makes it Cluster Disk 1.
     pub(super) fn adapt_storage(&mut self) {
-        let (mut names, mut renamed) = (Names::new(plain, []), BTreeMap::new());
+        let mut names = Names::new(plain, []);
+        let mut renamed = BTreeMap::new();
         for resource in &mut self.snapshot.resources {
             let Some(disk) = &mut resource.disk else {
                 continue;

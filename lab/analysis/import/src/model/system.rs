@@ -24,7 +24,8 @@ impl Model {
     /// Returns the names of the groups that serve Windows or Azure Local, and no client.
     pub(crate) fn system_groups(&self) -> BTreeSet<&str> {
         // Only the listed cluster still has the real types and all properties.
-        let (mut of_windows, mut of_user) = (BTreeSet::new(), BTreeSet::new());
+        let mut of_windows = BTreeSet::new();
+        let mut of_user = BTreeSet::new();
         for it in &self.listed.resources {
             if TYPES.contains(&it.resource_type.as_str()) {
                 of_windows.insert(&it.group);

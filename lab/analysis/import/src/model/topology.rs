@@ -86,10 +86,8 @@ impl Model {
             .iter()
             .filter(|it| it.kind != FaultDomainKind::Node || it.parent.is_some())
         {
-            let (site, rack) = (
-                above(&listed, domain, FaultDomainKind::Site),
-                above(&listed, domain, FaultDomainKind::Rack),
-            );
+            let site = above(&listed, domain, FaultDomainKind::Site);
+            let rack = above(&listed, domain, FaultDomainKind::Rack);
             let parent = rack.or(site.clone());
             let is_placed = domain.kind == FaultDomainKind::Site
                 || (site.is_some() && domain.kind != FaultDomainKind::Chassis);
@@ -181,11 +179,9 @@ impl Model {
     }
 
     fn add_interfaces(&mut self) {
-        let (nodes, networks, interfaces) = (
-            &self.snapshot.nodes,
-            &self.snapshot.networks,
-            &mut self.snapshot.interfaces,
-        );
+        let nodes = &self.snapshot.nodes;
+        let networks = &self.snapshot.networks;
+        let interfaces = &mut self.snapshot.interfaces;
         for node in nodes {
             if interfaces.iter().all(|it| it.node != node.name) {
                 interfaces.extend(networks.iter().map(|it| interface(node, it)));

@@ -73,9 +73,11 @@ fn unpack(name: &str, file: impl Read + Seek) -> std::io::Result<Vec<Input>> {
     if paths.len() > FILES_MAX {
         return Err(too_much());
     }
-    let (mut listings, mut room) = (Vec::new(), INPUT_BYTES_MAX as u64);
+    let mut listings = Vec::new();
+    let mut room = INPUT_BYTES_MAX as u64;
     for (path, at) in paths {
-        let (entry, mut bytes) = (archive.by_index(at)?, Vec::new());
+        let entry = archive.by_index(at)?;
+        let mut bytes = Vec::new();
         let size = entry.size();
         room = room.checked_sub(size).ok_or_else(too_much)?;
         // One more byte reaches the checksum, and shows an entry that is larger than it claims.

@@ -114,17 +114,17 @@ pub(super) fn listings(
 ) -> Result<Vec<Listing>, Problem> {
     let elements = text.matches('<').count() - text.matches("</").count();
     tally.check_room(elements, first)?;
-    let (document, mut known) = (parse(text, first)?, Known(BTreeMap::new()));
+    let document = parse(text, first)?;
+    let mut known = Known(BTreeMap::new());
     known.learn(&document);
     let tops = document.children.iter().flat_map(|it| &it.children);
     let objects = tops.flat_map(|it| it.items().unwrap_or(std::slice::from_ref(it)));
-    let (mut lines, mut found) = (Lines::new(text, first), Vec::<Listing>::new());
+    let mut lines = Lines::new(text, first);
+    let mut found = Vec::<Listing>::new();
     for element in objects {
         let object = known.resolve(element);
-        let (origin, record) = (
-            known.type_of(object),
-            known.record(object, lines.place(element.offset), tally)?,
-        );
+        let origin = known.type_of(object);
+        let record = known.record(object, lines.place(element.offset), tally)?;
         match found.last_mut().filter(|it| it.origin == origin) {
             Some(listing) => listing.records.push(record),
             None => {
@@ -137,7 +137,8 @@ pub(super) fn listings(
 }
 
 fn parse(text: &str, first: &Place) -> Result<Element, Problem> {
-    let (mut reader, mut open) = (quick_xml::Reader::from_str(text), vec![Element::default()]);
+    let mut reader = quick_xml::Reader::from_str(text);
+    let mut open = vec![Element::default()];
     loop {
         let offset = usize::try_from(reader.buffer_position()).unwrap_or(usize::MAX);
         let broken = |why: &str| {

@@ -50,10 +50,8 @@ impl Grid {
         };
         let rows = Vec::from_iter(lines[1..].iter().take_while(is_row));
         let record = |line: &&Line| {
-            let (place, mut cells) = (
-                first.at_line(line.number),
-                cells(&line.text, self.separator),
-            );
+            let place = first.at_line(line.number);
+            let mut cells = cells(&line.text, self.separator);
             // Editors remove the tabs before empty cells at the end.
             if self.separator == '\t' && cells.len() < self.names.len() {
                 cells.resize(self.names.len(), String::new());

@@ -64,7 +64,8 @@ pub(super) fn listings(
     tally: &mut Tally,
 ) -> Result<Vec<Listing>, Problem> {
     tally.check_marks(text, &MARKS, first)?;
-    let (mut lines, mut found) = (Lines::new(text, first), Vec::new());
+    let mut lines = Lines::new(text, first);
+    let mut found = Vec::new();
     let offset = |part: &RawValue| part.get().as_ptr().addr() - text.as_ptr().addr();
     for document in serde_json::Deserializer::from_str(text).into_iter::<&RawValue>() {
         let (version, mut sections) =

@@ -71,7 +71,8 @@ impl Table {
         first: &Place,
         tally: &mut Tally,
     ) -> Result<(Vec<Record>, usize), Problem> {
-        let (mut rows, length) = (Vec::<(Place, Vec<String>)>::new(), self.length(lines));
+        let mut rows = Vec::<(Place, Vec<String>)>::new();
+        let length = self.length(lines);
         let mut printed = Vec::new();
         for line in lines[self.height..length]
             .iter()
@@ -115,7 +116,8 @@ impl Table {
 
     /// Returns the number of lines of the table. An empty line ends it, unless another row follows.
     fn length(&self, lines: &[Line]) -> usize {
-        let (mut length, mut has_gap) = (self.height, false);
+        let mut length = self.height;
+        let mut has_gap = false;
         for (at, line) in lines.iter().enumerate().skip(self.height) {
             let is_other = command(&line.text).is_some() || Self::at(&lines[at..]).is_some();
             match line.text.trim() {

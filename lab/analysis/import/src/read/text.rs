@@ -18,7 +18,8 @@ pub(super) fn listings(
     notes: &mut Notes,
 ) -> Result<Vec<Listing>, Problem> {
     let lines = lines::of(text);
-    let (mut found, mut rest) = (Vec::<Listing>::new(), lines.as_slice());
+    let mut found = Vec::<Listing>::new();
+    let mut rest = lines.as_slice();
     let place = |line: &Line| first.at_line(line.number).to_string();
     let mut last_unread = None;
     while let Some(line) = rest.first() {
@@ -112,7 +113,8 @@ fn record<'a>(block: &'a [Line], first: &Place) -> (Record, Option<&'a Line>) {
         .iter()
         .map(|it| it.text.trim_end().chars().count())
         .max();
-    let (mut fields, mut was_full) = (Vec::<(String, String)>::new(), false);
+    let mut fields = Vec::<(String, String)>::new();
+    let mut was_full = false;
     for line in block {
         let is_wrapped = indent(line) > indent(&block[0]) + 2;
         match (property(&line.text), fields.last_mut()) {

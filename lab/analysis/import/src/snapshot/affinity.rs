@@ -69,12 +69,14 @@ impl Builder<'_> {
         // would apply to that class too.
         let can_enforce = self.snapshot.cluster.properties.get(ENFORCED) == Some(&Value::Number(1))
             || classes.all(|it| it.to_string().is_empty());
-        let (listed, mut rules) = (self.inventory.all(Kind::AffinityRule), Vec::new());
+        let listed = self.inventory.all(Kind::AffinityRule);
+        let mut rules = Vec::new();
         for rule in listed
             .iter()
             .filter(|it| !is(it, "Enabled", ["0", "False"]))
         {
-            let (demand, groups) = (demand(rule), rule.list("Groups").unwrap_or_default());
+            let demand = demand(rule);
+            let groups = rule.list("Groups").unwrap_or_default();
             let joins = matches!(demand, Some(Demand::SameSite | Demand::SameNode));
             let parts = demand == Some(Demand::DifferentNode);
             let is_known = demand.is_some()

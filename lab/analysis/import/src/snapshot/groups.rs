@@ -84,10 +84,8 @@ impl Builder<'_> {
                 (false, false) => None,
             }
         };
-        let (before, after) = (
-            records[..=at].iter().rev().find_map(kind),
-            records[at..].iter().find_map(kind),
-        );
+        let before = records[..=at].iter().rev().find_map(kind);
+        let after = records[at..].iter().find_map(kind);
         let agreed = before
             .or(after)
             .filter(|it| after.is_none_or(|after| after == *it));

@@ -72,7 +72,8 @@ impl Builder<'_> {
             }
         }
         let machines = self.machines_by_name();
-        let (mut described, mut others) = (BTreeSet::new(), Vec::new());
+        let mut described = BTreeSet::new();
+        let mut others = Vec::new();
         for record in self.inventory.all(Kind::Machine) {
             let mut names = ["VMId", "VMName", "Name"]
                 .iter()
@@ -115,7 +116,8 @@ impl Builder<'_> {
         };
         match is_clustered(record).or(are_roles_found.then_some(false)) {
             Some(false) if runs && is_here => {
-                let (name, host) = (name.to_owned(), host.map(str::to_owned));
+                let name = name.to_owned();
+                let host = host.map(str::to_owned);
                 return Some(LooseGuest { name, host });
             }
             None if runs && is_here => {
@@ -132,7 +134,8 @@ impl Builder<'_> {
     /// Returns the position of each virtual machine among the resources, by name, role and id;
     /// `None` for an ambiguous key.
     fn machines_by_name(&self) -> BTreeMap<String, Option<usize>> {
-        let (all, mut found) = (self.snapshot.resources.iter().enumerate(), BTreeMap::new());
+        let all = self.snapshot.resources.iter().enumerate();
+        let mut found = BTreeMap::new();
         for (at, machine) in all.filter(|(_, resource)| kind_of(resource).is_machine()) {
             let name = admin_api::snapshot::machine_name(&machine.name).to_owned();
             let id = machine.private.get("VmID").map(Value::to_string);

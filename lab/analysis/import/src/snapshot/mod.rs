@@ -128,10 +128,8 @@ pub(crate) fn release_of(node: &NodeInfo) -> Option<Generation> {
             .ok()
             .filter(|_| node.state.is_member())
     };
-    let (build, version) = (
-        number("BuildNumber"),
-        number("MajorVersion").zip(number("MinorVersion")),
-    );
+    let build = number("BuildNumber");
+    let version = number("MajorVersion").zip(number("MinorVersion"));
     let mut all = Generation::ALL.into_iter();
     let by_build = all.clone().rfind(|it| Some(it.build()) <= build);
     let has_version = |release: &Generation| {

@@ -117,7 +117,8 @@ pub(super) fn name_by_value(value: &Value) -> Option<&'static str> {
 /// understood.
 pub(super) fn meanings(record: &Record) -> impl Iterator<Item = Result<Meaning, String>> {
     record.fields.iter().filter_map(|(name, value)| {
-        let (column, word) = (column(name)?, plain(&value.to_string()));
+        let column = column(name)?;
+        let word = plain(&value.to_string());
         let mut fitting = column
             .values
             .iter()

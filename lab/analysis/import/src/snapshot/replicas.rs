@@ -121,7 +121,8 @@ impl Rows {
 
 impl Builder<'_> {
     pub(super) fn add_replicas(&mut self) -> Result<(), Problem> {
-        let (mut all, mut positions) = (Vec::<(usize, Rows)>::new(), BTreeMap::new());
+        let mut all = Vec::<(usize, Rows)>::new();
+        let mut positions = BTreeMap::new();
         for record in self.inventory.all(Kind::ReplicaGroup) {
             let at = self.availability_group(record.any(GROUP).or(record.get("Name")), record)?;
             self.add_required_secondaries(at, record);
@@ -137,7 +138,8 @@ impl Builder<'_> {
             let position = *positions
                 .entry((at, host_of(server).to_lowercase()))
                 .or_insert_with(|| {
-                    let (server, place) = (server.to_owned(), record.place.clone());
+                    let server = server.to_owned();
+                    let place = record.place.clone();
                     all.push((
                         at,
                         Rows {

@@ -106,8 +106,9 @@ impl Builder<'_> {
             .position(|it| it.name == name)
             .unwrap_or(types.len());
         if at == types.len() {
-            let (name, properties, private) =
-                (name.to_owned(), Properties::new(), Properties::new());
+            let name = name.to_owned();
+            let properties = Properties::new();
+            let private = Properties::new();
             types.push(TypeInfo {
                 display_name: name.clone(),
                 name,
@@ -119,10 +120,8 @@ impl Builder<'_> {
     }
 
     fn add_dependency(&mut self, record: &Record) -> Result<(), Problem> {
-        let (name, expression) = (
-            record.need(&["Resource"])?,
-            record.get("DependencyExpression").unwrap_or_default(),
-        );
+        let name = record.need(&["Resource"])?;
+        let expression = record.get("DependencyExpression").unwrap_or_default();
         let Some(at) = self.resource(name, record)? else {
             self.note_unlisted(name);
             return Ok(());
@@ -161,7 +160,8 @@ impl Builder<'_> {
     }
 
     fn provider(&self, of: usize, name: &str, record: &Record) -> Result<String, Problem> {
-        let (all, mut found) = (&self.snapshot.resources, self.resources.find(name));
+        let all = &self.snapshot.resources;
+        let mut found = self.resources.find(name);
         found.retain(|at| all[*at].group == all[of].group);
         let missing = || {
             record.place.problem(

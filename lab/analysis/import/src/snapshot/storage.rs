@@ -21,7 +21,8 @@ impl Builder<'_> {
         for record in self.inventory.all(Kind::Volume) {
             let listed = self.resource(record.need(&["Name"])?, record)?;
             let at = listed.map_or_else(|| self.add_volume(record), Ok)?;
-            let (owner, volume) = (self.owner(record)?, &mut self.snapshot.resources[at]);
+            let owner = self.owner(record)?;
+            let volume = &mut self.snapshot.resources[at];
             volume.shared_volume = true;
             match record.get(REMARK).map(str::to_lowercase) {
                 Some(remark) if remark.starts_with("redirected") => {
@@ -169,9 +170,11 @@ impl Builder<'_> {
     /// Assigns each disk to the array, or to the pool if it is a virtual disk of Storage Spaces
     /// Direct.
     pub(super) fn add_storage(&mut self) {
-        let (is_direct, inventory) = (self.is_direct(), self.inventory);
+        let is_direct = self.is_direct();
+        let inventory = self.inventory;
         self.add_redirections(is_direct);
-        let (listed, tiers) = (inventory.all(Kind::VirtualDisk), inventory.all(Kind::Tier));
+        let listed = inventory.all(Kind::VirtualDisk);
+        let tiers = inventory.all(Kind::Tier);
         let disks = self.snapshot.resources.iter_mut();
         let disks = disks.filter(|it| it.resource_type == ResourceKind::PhysicalDisk.label());
         let mut volumes = Vec::new();
@@ -206,7 +209,9 @@ impl Builder<'_> {
         let virtual_disks =
             Vec::from_iter(volumes.map(|(volume, record)| virtual_disk(volume, record, tiers)));
         if !virtual_disks.is_empty() {
-            let (name, state, drives) = (POOL.to_owned(), PoolState::Unknown, Vec::new());
+            let name = POOL.to_owned();
+            let state = PoolState::Unknown;
+            let drives = Vec::new();
             self.snapshot.pools.push(PoolInfo {
                 name,
                 state,

@@ -29,7 +29,8 @@ impl Builder<'_> {
     }
 
     fn interface(&self, record: &Record) -> Result<InterfaceInfo, Problem> {
-        let (networks, name) = (&self.snapshot.networks, record.need(&["Network"])?);
+        let networks = &self.snapshot.networks;
+        let name = record.need(&["Network"])?;
         let found = Index::of(networks.iter().map(|it| it.name.as_str())).find(name);
         let missing = || {
             record

@@ -220,7 +220,8 @@ fn folder_of(volume: &ResourceInfo) -> Option<String> {
 
 /// Returns the shared volume that is mounted at `path`.
 pub(super) fn volume_at<'a>(snapshot: &'a Snapshot, path: &str) -> Option<&'a ResourceInfo> {
-    let (mut all, wanted) = (snapshot.resources.iter(), Some(folder(path)));
+    let mut all = snapshot.resources.iter();
+    let wanted = Some(folder(path));
     all.find(|it| folder_of(it) == wanted)
 }
 

@@ -110,10 +110,8 @@ impl Model {
         if matches!(error.rule, Rule::TooLarge | Rule::TooManyValues) {
             return Problem::past_limit("the input", message);
         }
-        let (line, snapshot) = (
-            source.slice(source.line_span(error.span.start)),
-            &self.snapshot,
-        );
+        let line = source.slice(source.line_span(error.span.start));
+        let snapshot = &self.snapshot;
         let resources = snapshot.resources.iter().map(|it| (&it.name, &it.id));
         let groups = snapshot.groups.iter().map(|it| (&it.name, &it.id));
         let nodes = snapshot.nodes.iter().map(|it| (&it.name, &it.instance));
@@ -143,7 +141,8 @@ impl Model {
     }
 
     fn surroundings(&self, setter: &mut Setter) -> Yaml {
-        let (snapshot, name) = (&self.snapshot, &self.snapshot.cluster.name);
+        let snapshot = &self.snapshot;
+        let name = &self.snapshot.cluster.name;
         let mut lab = map([
             ("lab", raw(lab_file::SCHEMA_VERSION)),
             ("name", text(&name.to_lowercase())),

@@ -56,7 +56,8 @@ impl Model {
     }
 
     fn group(&self, group: &GroupInfo, resources: &[&ResourceInfo], setter: &mut Setter) -> Yaml {
-        let (mut keys, mut properties) = (Yaml::EMPTY, group.properties.clone());
+        let mut keys = Yaml::EMPTY;
+        let mut properties = group.properties.clone();
         if group.state == GroupState::Offline {
             keys.put("start", raw(false));
         }

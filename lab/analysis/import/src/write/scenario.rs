@@ -109,7 +109,8 @@ impl Model {
     /// Returns the steps that start or move the groups which do not start on their listed owner by
     /// themselves.
     fn placement(&self) -> Vec<Yaml> {
-        let (mut steps, resources) = (Vec::new(), self.resources_by_group());
+        let mut steps = Vec::new();
+        let resources = self.resources_by_group();
         for group in self.running().filter(|it| !starts_by_itself(it)) {
             steps.push(act("online", [("group", &group.name)]));
         }

@@ -118,7 +118,8 @@ impl Code {
     /// SQL Server's own, and are not decoded.
     pub(crate) fn find(text: &str, of_sql_server: bool) -> Option<Self> {
         let is_foreign = of_sql_server || SQL_SERVER.iter().any(|it| text.contains(it));
-        let (mut label, mut before) = ("", "");
+        let mut label = "";
+        let mut before = "";
         let is = |word: &str, all: &[&str]| all.iter().any(|it| it.eq_ignore_ascii_case(word));
         for word in words(text).filter(|it| !is(it, &FILLERS)) {
             let is_labelled = match is_foreign {

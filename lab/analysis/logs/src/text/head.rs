@@ -95,7 +95,8 @@ impl Head {
             "Groups" => {
                 let ids = cell("resources").unwrap_or_default().split_whitespace();
                 for resource in ids.filter_map(|id| self.names.get(id)) {
-                    let (resource, role) = (store.intern(resource), store.intern(name));
+                    let resource = store.intern(resource);
+                    let role = store.intern(name);
                     store.names.learn_fixed_role(resource, role);
                 }
             }

@@ -55,7 +55,8 @@ impl EventBuilder {
     }
 
     pub(crate) fn end(&mut self) {
-        let (record, text) = (&mut self.record, std::mem::take(&mut self.text));
+        let record = &mut self.record;
+        let text = std::mem::take(&mut self.text);
         match std::mem::take(&mut self.element).as_str() {
             "EventID" => record.event = event_number(&text),
             "Computer" => record.computer = Some(text),
@@ -87,7 +88,8 @@ impl EventBuilder {
 
 /// Parses one `<Event>` that begins on `line`. Parsing stops at a syntax error.
 pub(super) fn parse(xml: &str, line: u32) -> Record {
-    let (mut reader, mut builder) = (quick_xml::Reader::from_str(xml), EventBuilder::new(line));
+    let mut reader = quick_xml::Reader::from_str(xml);
+    let mut builder = EventBuilder::new(line);
     reader.config_mut().check_end_names = false;
     reader.config_mut().allow_dangling_amp = true;
     loop {

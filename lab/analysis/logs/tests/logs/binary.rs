@@ -98,7 +98,8 @@ fn evtx() -> Vec<u8> {
     };
     let data = |chunk: &mut Vec<u8>| element(chunk, "Data", None, &substitution(0, 0x81));
     instance(&mut chunk, &event, |chunk| {
-        let (null, number) = (value(chunk, 0x00, "unused"), value(chunk, 0x01, "1135\0"));
+        let null = value(chunk, 0x00, "unused");
+        let number = value(chunk, 0x01, "1135\0");
         instance(chunk, &data, |chunk| [value(chunk, 0x81, "n2\0more\0")]);
         [null, number, (0x21, chunk.len())]
     });

@@ -94,7 +94,8 @@ impl<'l, 'a> Link<'l, 'a> {
 
     /// Returns whether the effect is of a kind that may come long after its cause.
     fn may_be_late(&self) -> bool {
-        let (cause, effect) = (self.cause, self.effect);
+        let cause = self.cause;
+        let effect = self.effect;
         let is_retry = effect.class == Class::Online
             && self.origin.subject == self.row.subject
             && matches!(cause.class, Class::Online | Class::Storage);
@@ -216,7 +217,8 @@ impl<'l, 'a> Link<'l, 'a> {
 
     /// Returns whether both are about one resource or role, which has not recovered in between.
     pub(crate) fn by_role(&self) -> bool {
-        let (cause, effect) = (&self.cause.objects, &self.effect.objects);
+        let cause = &self.cause.objects;
+        let effect = &self.effect.objects;
         if cause.is_empty() || effect.is_empty() {
             return self.may_be_one_object();
         }

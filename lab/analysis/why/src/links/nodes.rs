@@ -21,7 +21,8 @@ impl<'a> Link<'_, 'a> {
     /// Returns whether the effect's role was online again before the cause began, or was stopped
     /// before the logs of its nodes broke off.
     pub(super) fn was_over(&self) -> bool {
-        let (end, start) = (self.effect.last(), self.cause.start);
+        let end = self.effect.last();
+        let start = self.cause.start;
         let was_stopped =
             self.effect.class == Class::Offline && self.origin.kind == Kind::ServiceRestarted;
         end < start && (was_stopped || self.returns(end, start).next().is_some())
@@ -132,7 +133,8 @@ impl<'a> Link<'_, 'a> {
         };
         // The search is limited, and hundreds of roles that fail over at once exhaust it. The
         // effect's own rows then still show the takeover.
-        let (first, last) = (self.cause.start, self.effect.start.plus(MOMENT));
+        let first = self.cause.start;
+        let last = self.effect.start.plus(MOMENT);
         let rows = self.effect.facts.iter().copied();
         let rows = rows
             .take_while(|it| it.at <= last)

@@ -37,7 +37,9 @@ pub(super) fn last_row_before(restart: &Fact) -> Option<Time> {
 /// Returns the restarts in whole logs before which no row of the node or of its peers shows how the
 /// service ended. An extract may have left that row out.
 fn unexplained_restarts(logs: &Logs) -> Vec<&Fact> {
-    let (mut loss, mut ends, mut restarts) = (None, BTreeMap::new(), Vec::new());
+    let mut loss = None;
+    let mut ends = BTreeMap::new();
+    let mut restarts = Vec::new();
     // A row with the time of a restart may stand after it.
     for rows in logs.facts.chunk_by(|one, next| one.at == next.at) {
         for row in rows {

@@ -96,7 +96,8 @@ pub(super) struct Burst<'a> {
 
 impl<'a> Burst<'a> {
     pub(super) fn new(logs: &'a Logs, facts: Vec<&'a Fact>) -> Option<Self> {
-        let (first, all) = (*facts.first()?, || facts.iter().copied());
+        let first = *facts.first()?;
+        let all = || facts.iter().copied();
         let loss = all().of(&LOSSES).next();
         let losers = BTreeSet::from_iter(all().of(&[Kind::QuorumLost]).map(|fact| &fact.node));
         let kinds: &[Kind] = if loss.is_some() { &LOSSES } else { &ROUTES };

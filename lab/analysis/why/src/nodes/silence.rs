@@ -144,7 +144,8 @@ fn adapter<'a>(burst: &Burst<'a>) -> Option<BurstFinding<'a>> {
             )
         }
         (None, Some((_, gap))) => {
-            let (gap, peer) = (span(gap), burst.silent_words());
+            let gap = span(gap);
+            let peer = burst.silent_words();
             let peer = if nodes.iter().any(|it| burst.silent.contains(it)) {
                 "the others"
             } else {
@@ -233,7 +234,8 @@ fn mutual<'a>(burst: &Burst<'a>) -> Option<BurstFinding<'a>> {
         (class(burst), Cause::NetworkLost, Certainty::Proven),
         summary,
     );
-    let (silent, others) = (burst.silent_words(), burst.observers());
+    let silent = burst.silent_words();
+    let others = burst.observers();
     let cut = burst
         .loss
         .map(|_| format!("{silent} was cut off from {others}."));
@@ -272,7 +274,8 @@ fn paused<'a>(burst: &Burst<'a>) -> Option<BurstFinding<'a>> {
     if same_moment.any(|it| matches!(it.kind, Kind::ServiceRestarted | Kind::HeartbeatsMissed)) {
         return None;
     }
-    let (node, took) = (burst.silent_words(), first.at.since(burst.start));
+    let node = burst.silent_words();
+    let took = first.at.since(burst.start);
     let summary = format!(
         "{node} seems to have stood still for {}: it logged nothing while the others missed it, \
          and then went on in the same process.",
@@ -368,7 +371,8 @@ fn alive<'a>(burst: &Burst<'a>) -> Option<BurstFinding<'a>> {
     let summary = match burst.silent.is_empty() {
         true => format!("The nodes have probably lost their network: {sign}."),
         false => {
-            let (observers, silent) = (burst.observers(), burst.silent_words());
+            let observers = burst.observers();
+            let silent = burst.silent_words();
             format!(
                 "{observers} stopped hearing {silent}, probably because of the network: {sign}."
             )
@@ -398,7 +402,9 @@ fn deciding_log(burst: &Burst<'_>) -> String {
 }
 
 fn undecided<'a>(burst: &Burst<'a>) -> BurstFinding<'a> {
-    let (observers, silent, absence) = (burst.observers(), burst.silent_words(), burst.absence());
+    let observers = burst.observers();
+    let silent = burst.silent_words();
+    let absence = burst.absence();
     let has_routes = burst.all().of(&ROUTES).next().is_some();
     let (causes, summary): (&[Cause], _) = match (class(burst), has_routes) {
         (Class::Network, _) => (
@@ -440,7 +446,8 @@ fn undecided<'a>(burst: &Burst<'a>) -> BurstFinding<'a> {
     if finding.class == Class::Network {
         return finding;
     }
-    let (nodes, lasts) = (burst.silent_nodes(), lasting(absence));
+    let nodes = burst.silent_nodes();
+    let lasts = lasting(absence);
     finding
         .played_as(Fault::PowerOff(nodes.clone()), lasts)
         .played_as(Fault::Partition(nodes.clone()), lasts)

@@ -108,7 +108,8 @@ fn stranded<'a>(
             ends.entry(Some(*node)).or_insert(at);
         }
     }
-    let (mut last, mut roles) = (BTreeSet::new(), BTreeMap::new());
+    let mut last = BTreeSet::new();
+    let mut roles = BTreeMap::new();
     let Some(first) = ends.values().min() else {
         return roles;
     };
@@ -174,7 +175,8 @@ pub(crate) fn of<'a>(
     own: &BTreeSet<&str>,
     (first, last): (Time, Time),
 ) -> Vec<LoggedOutage> {
-    let (mut silence, mut ended) = (silence(logs, root), BTreeSet::new());
+    let mut silence = silence(logs, root);
+    let mut ended = BTreeSet::new();
     let mut guests = BTreeSet::new();
     let stranded = restarted(logs, root)
         .into_iter()

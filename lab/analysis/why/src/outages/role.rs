@@ -26,7 +26,8 @@ pub(super) enum Change<'a> {
 }
 
 pub(super) fn change(fact: &Fact) -> Option<Change<'_>> {
-    let (resource, from) = (fact.subject.as_ref(), fact.object.as_deref());
+    let resource = fact.subject.as_ref();
+    let from = fact.object.as_deref();
     let state = fact.detail.as_deref().unwrap_or_default();
     let is_sql = resource.is_some_and(|service| is_sql_server(service));
     Some(match (fact.kind, state) {

@@ -85,7 +85,8 @@ pub(super) fn of(listing: &Snapshot) -> Vec<Down> {
     }
     let witness = listing.witness();
     for resource in &listing.resources {
-        let (name, has_failed) = (&resource.name, resource.state == ResourceState::Failed);
+        let name = &resource.name;
+        let has_failed = resource.state == ResourceState::Failed;
         let is_of_role =
             |it: &Down| it.kind == DownKind::Role && it.name.as_ref() == Some(&resource.group);
         let kind = match () {

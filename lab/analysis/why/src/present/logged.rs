@@ -234,7 +234,8 @@ impl<'a> Scene<'a> {
     /// Returns the roles and resources whose last outage has no end. `nodes` are down.
     fn roles(&self, nodes: &[Down]) -> Vec<Down> {
         let last = self.last_outages();
-        let (mut roles, mut back) = (BTreeSet::new(), BTreeMap::new());
+        let mut roles = BTreeSet::new();
+        let mut back = BTreeMap::new();
         for fact in &self.logs.facts {
             roles.extend(fact.role.as_deref());
             let name = fact.role.as_deref().or(fact.subject.as_deref());

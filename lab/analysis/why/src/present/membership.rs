@@ -62,7 +62,8 @@ fn members<'a>(logs: &'a Logs, view: &'a Fact) -> impl Iterator<Item = Option<&'
 impl<'a> Membership<'a> {
     /// Follows the rows up to a time.
     pub(super) fn until(logs: &'a Logs, end: Time) -> Self {
-        let (mut all, mut out) = (Self::default(), BTreeSet::new());
+        let mut all = Self::default();
+        let mut out = BTreeSet::new();
         let mut views = BTreeMap::<_, &Fact>::new();
         for fact in logs.between(Time(i64::MIN), end) {
             let writer = fact.node.as_deref();
@@ -157,7 +158,8 @@ pub(crate) fn lost_before(logs: &Logs, incidents: &[Incident], incident: &Incide
 pub(crate) fn drained(logs: &Logs, end: Time) -> BTreeSet<&str> {
     let mut nodes = BTreeSet::new();
     for fact in logs.between(Time(i64::MIN), end) {
-        let (writer, target) = (fact.node.as_deref(), fact.subject.as_deref());
+        let writer = fact.node.as_deref();
+        let target = fact.subject.as_deref();
         let owner = match fact.kind {
             Kind::RoleMoved => target,
             _ => writer.filter(|_| is_role_online(fact)),

@@ -108,7 +108,8 @@ impl<'a> Search<'_, 'a> {
     }
 
     fn of_listing(&self, partners: Partners) -> Option<Copies> {
-        let (listing, first) = (self.plan.listing?, partners.disks.first()?);
+        let listing = self.plan.listing?;
+        let first = partners.disks.first()?;
         let owners = |disks: &[String]| {
             let disks = disks.iter().filter_map(|it| self.resource(it));
             let nodes = listing.nodes.iter().map(|it| it.name.clone());
@@ -147,7 +148,8 @@ impl<'a> Search<'_, 'a> {
             resource,
             replication,
         } = disk;
-        let (mut source, mut destination) = (replication.source, replication.destination);
+        let mut source = replication.source;
+        let mut destination = replication.destination;
         if self
             .holder(&resource)
             .is_some_and(|node| destination.iter().any(|it| it == node))
@@ -200,7 +202,8 @@ impl<'a> Search<'_, 'a> {
 impl<'a> Plan<'a> {
     /// Finds the replicated disks that are down, and whose other copy could take over.
     pub(super) fn find_lost_sources(&mut self, logs: &'a Logs, cluster: Option<&SimulatedCluster>) {
-        let (online, refusals) = (last_rows(logs, false), last_rows(logs, true));
+        let online = last_rows(logs, false);
+        let refusals = last_rows(logs, true);
         let search = Search { plan: self, online };
         let listed = cluster.into_iter().flat_map(|it| it.subject().partners());
         let of_lab = cluster

@@ -89,7 +89,8 @@ impl<'a> Plan<'a> {
         group: &Replicas<'_>,
         quorum: Option<&Step>,
     ) -> Vec<(Loss, Step)> {
-        let (role, running) = (&group.resource.group, self.running());
+        let role = &group.resource.group;
+        let running = self.running();
         let ranked = group
             .ranked
             .iter()

@@ -140,7 +140,8 @@ impl<'a> Plan<'a> {
 
     /// Returns the step that lets a role run on a node that is not among its possible owners.
     fn add_owner(&self, down: &'a Down) -> Option<Step> {
-        let (listing, role) = (self.listing?, down.name.as_deref()?);
+        let listing = self.listing?;
+        let role = down.name.as_deref()?;
         let resources = resources_of(listing, role);
         let refusals = |node: &String| resources.clone().filter(|it| !it.allows(node)).count();
         let node = self.running().into_iter().min_by_key(|it| refusals(it))?;

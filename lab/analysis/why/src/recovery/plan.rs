@@ -88,10 +88,8 @@ impl<'a> Plan<'a> {
     }
 
     pub(super) fn start_nodes(&self) -> Option<Step> {
-        let (nodes, cluster) = (
-            self.of_kind(DownKind::Node),
-            self.of_kind(DownKind::Cluster).next(),
-        );
+        let nodes = self.of_kind(DownKind::Node);
+        let cluster = self.of_kind(DownKind::Cluster).next();
         let survivors = cluster
             .iter()
             .flat_map(|it| &it.survivors)
@@ -331,7 +329,8 @@ impl<'a> Plan<'a> {
 
     /// Returns a paused node that may own a role, if no node that is up may.
     fn paused_owner(&self, role: &'a Down) -> Option<&'a String> {
-        let (listing, role) = (self.listing?, role.name.as_deref()?);
+        let listing = self.listing?;
+        let role = role.name.as_deref()?;
         let owner = |state| {
             let mut nodes = listing.nodes.iter().filter(|it| it.state == state);
             nodes.find(|node| resources_of(listing, role).all(|it| it.allows(&node.name)))

@@ -253,7 +253,8 @@ impl Shape {
         let threshold = self
             .threshold
             .map(|it| format!("  SameSubnetThreshold: {it}\n"));
-        let (hit, other) = (&self.nodes[0], &self.nodes[self.affected]);
+        let hit = &self.nodes[0];
+        let other = &self.nodes[self.affected];
         let (first, second) = if self.is_role_elsewhere {
             (other, hit)
         } else {

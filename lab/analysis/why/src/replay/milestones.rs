@@ -129,7 +129,8 @@ pub(super) fn compare(
         .unzip();
     let origin = real_anchor.or(real.first());
     let covered = whole_until.zip(origin).map(|(end, it)| end.since(it.at));
-    let (mut milestones, mut differences) = (Vec::new(), Vec::new());
+    let mut milestones = Vec::new();
+    let mut differences = Vec::new();
     for ((what, _, is_timed), (in_logs, played)) in MILESTONES.into_iter().zip(found) {
         let since = |fact: Option<&Fact>, first: Option<&Fact>| Some(fact?.at.since(first?.at));
         let milestone = Milestone {
@@ -150,10 +151,8 @@ pub(super) fn compare(
                 .is_some_and(|it| simulated + tolerance <= it)
                 .then(|| format!("In the simulator {what}, and in the logs not.")),
             (_, Some(real), Some(simulated)) if is_timed && real_anchor.is_some() => {
-                let (gap, side) = (
-                    (real - simulated).abs(),
-                    if real > simulated { "later" } else { "earlier" },
-                );
+                let gap = (real - simulated).abs();
+                let side = if real > simulated { "later" } else { "earlier" };
                 is_gap(real, simulated, tolerance).then(|| {
                     format!(
                         "In the logs {what} {} {side} than in the simulator.",

@@ -100,10 +100,8 @@ fn becomes_failed(fact: &Fact) -> bool {
 }
 
 fn class(logs: &Logs, fact: &Fact) -> Option<Class> {
-    let (from, detail) = (
-        fact.object.as_deref(),
-        fact.detail.as_deref().unwrap_or_default(),
-    );
+    let from = fact.object.as_deref();
+    let detail = fact.detail.as_deref().unwrap_or_default();
     let is_sql = fact.subject.as_deref().is_some_and(is_sql_server);
     let health = || match Category::of(logs, fact) {
         Category::Disk => Class::Storage,
@@ -151,7 +149,8 @@ fn class(logs: &Logs, fact: &Fact) -> Option<Class> {
 
 /// Returns what the rows of one burst have in common, besides their class.
 fn key(class: Class, fact: &Fact) -> (Option<&str>, Option<&str>) {
-    let (role, node) = (fact.role.as_deref(), fact.node.as_deref());
+    let role = fact.role.as_deref();
+    let node = fact.node.as_deref();
     match class {
         Class::None => (None, None),
         // A node loses its connection to all volumes at once.

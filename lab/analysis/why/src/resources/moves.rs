@@ -23,11 +23,9 @@ enum Progress {
 
 /// Returns `None` if the role has failed or logged an error, which has a finding of its own.
 fn progress(burst: &Burst<'_>, request: &Fact) -> Option<Progress> {
-    let (role, mut progress, mut has_error) = (
-        request.role.as_deref().map(stem),
-        Progress::Requested,
-        false,
-    );
+    let role = request.role.as_deref().map(stem);
+    let mut progress = Progress::Requested;
+    let mut has_error = false;
     let rows = burst.logs.between(request.at, request.at.plus(MOVE_TAKES));
     for row in rows.iter().take(SEARCH_MAX) {
         let is_own = role.is_none_or(|role| objects(row).any(|it| it == role));

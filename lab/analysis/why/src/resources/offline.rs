@@ -71,7 +71,8 @@ pub(super) fn explain<'a>(burst: &Burst<'a>) -> BurstFinding<'a> {
     let names = burst
         .all()
         .filter_map(|fact| fact.role.as_deref().or(fact.subject.as_deref()));
-    let (first, place) = (burst.facts[0], burst.place());
+    let first = burst.facts[0];
+    let place = burst.place();
     let names = and(names).unwrap_or_else(|| "The SQL Server instance".to_owned());
     if let Some(finding) = planned(burst, &names) {
         return finding;

@@ -151,7 +151,8 @@ pub(super) fn name_account<'a>(burst: &Burst<'a>) -> BurstFinding<'a> {
 }
 
 pub(super) fn health_check<'a>(class: Class, burst: &Burst<'a>) -> BurstFinding<'a> {
-    let (resources, reasons) = (burst.resources(), burst.reasons());
+    let resources = burst.resources();
+    let reasons = burst.reasons();
     if class == Class::Witness {
         let summary = format!("The witness failed{reasons}.");
         let advice = logs::checks_for("witness").unwrap_or_default();
@@ -177,7 +178,8 @@ pub(super) fn health_check<'a>(class: Class, burst: &Burst<'a>) -> BurstFinding<
 }
 
 pub(super) fn online_failed<'a>(burst: &Burst<'a>) -> BurstFinding<'a> {
-    let (first, resources) = (burst.facts[0], burst.resources());
+    let first = burst.facts[0];
+    let resources = burst.resources();
     // If the resource was online earlier and has not been moved since, the failed Online is a
     // restart, and the resource first failed for another reason.
     let earlier = burst

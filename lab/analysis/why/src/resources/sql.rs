@@ -83,10 +83,8 @@ fn processor(burst: &Burst<'_>) -> Option<String> {
         .filter(|it| may_share_node(it, burst.facts[0]));
     let percent = Vec::from_iter(samples.filter_map(|it| it.detail.as_ref()?.parse::<u32>().ok()));
     // The CPU percentages are read without their fractions, so the upper bound is rounded up.
-    let (low, high) = (
-        percent.iter().min()?,
-        percent.iter().max()?.saturating_add(1),
-    );
+    let low = percent.iter().min()?;
+    let high = percent.iter().max()?.saturating_add(1);
     let verdict = match high > BUSY {
         true => "which is a likely reason",
         false => "which does not explain it",
@@ -177,7 +175,8 @@ pub(super) fn exception<'a>(class: Class, burst: &Burst<'a>) -> BurstFinding<'a>
     } else {
         Certainty::Likely
     };
-    let (place, reasons) = (burst.place(), burst.reasons());
+    let place = burst.place();
+    let reasons = burst.reasons();
     let summary = format!(
         "SQL Server crashed{when}{place}{reasons}: {}.",
         words(first)

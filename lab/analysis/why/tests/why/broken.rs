@@ -418,14 +418,12 @@ impl Broken {
 
     /// Returns how many writes a replica lacks, of those that no failover has given up.
     pub(super) fn writes_lacked(&self, node: &str) -> usize {
-        let (group, last) = (
-            self.group().unwrap(),
-            *self
-                .writes
-                .iter()
-                .max_by_key(|it| (it.term, it.at))
-                .unwrap(),
-        );
+        let group = self.group().unwrap();
+        let last = *self
+            .writes
+            .iter()
+            .max_by_key(|it| (it.term, it.at))
+            .unwrap();
         let newest = group.replicas().iter().find(|it| group.has(*it, last));
         let is_kept = |write: &&Commit| newest.is_none_or(|it| group.has(it, **write));
         let kept = self.writes.iter().filter(is_kept);

@@ -21,7 +21,8 @@ const INSERTS: [&str; 10] = [
 fn no_damage_to_a_log_ends_the_program() {
     kept::each("logs", |bytes| {
         for seed in 0..test_depth::choose(40, 400) {
-            let (mut rng, mut bytes) = (Rng::new(seed, 1), bytes.to_vec());
+            let mut rng = Rng::new(seed, 1);
+            let mut bytes = bytes.to_vec();
             for _ in 0..seed % 8 {
                 let at = usize::try_from(rng.below(bytes.len() as u64 + 1)).unwrap();
                 let end = bytes

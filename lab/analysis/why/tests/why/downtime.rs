@@ -36,13 +36,15 @@ impl Truth {
         let role = world.plan.names.group(role).unwrap();
         let serves = serving::group(world, role).is_ok();
         let believes = |node| {
-            let (mut resources, seen) = (world.plan.model.of_group(role), world.snapshot(node));
+            let mut resources = world.plan.model.of_group(role);
+            let seen = world.snapshot(node);
             seen.is_some_and(|seen| {
                 resources.all(|it| seen.running.get(&it.0) == Some(&ResourceState::Online))
             })
         };
         let seems_online = world.live().iter().any(believes);
-        let (mut resources, products) = (world.plan.model.of_group(role), world.outside.products());
+        let mut resources = world.plan.model.of_group(role);
+        let products = world.outside.products();
         let is_back = serves || seems_online && resources.any(|it| products.is_warming_up(it.0));
         self.has_served |= serves;
         for (periods, begins, is_up) in [
@@ -63,7 +65,8 @@ impl Truth {
 
 /// Plays a lab; returns its logs, the downtime of each role, and when the lab ended.
 fn play(text: &str, seed: u64) -> (Vec<(String, String)>, [Truth; 2], i64) {
-    let (mut session, mut truths) = (open(text, seed), <[Truth; 2]>::default());
+    let mut session = open(text, seed);
+    let mut truths = <[Truth; 2]>::default();
     let _report = lab_player::play_watched(&mut session, seed, &mut |_| {}, &mut |world| {
         truths
             .iter_mut()
@@ -88,7 +91,8 @@ fn reported(report: &Report, role: &str) -> Periods {
 /// Returns the seconds up to `end` that the periods cover.
 fn seconds(mut periods: Periods, end: i64) -> f64 {
     periods.sort_unstable();
-    let (mut total, mut covered) = (0, i64::MIN);
+    let mut total = 0;
+    let mut covered = i64::MIN;
     for (from, to) in periods {
         total += (to.min(end) - from.max(covered)).max(0);
         covered = covered.max(to.min(end));
@@ -98,7 +102,9 @@ fn seconds(mut periods: Periods, end: i64) -> f64 {
 
 #[test]
 fn the_downtime_of_a_role_is_that_of_the_simulator() {
-    let (mut all, mut right, mut right_for_clients) = (0, 0, 0);
+    let mut all = 0;
+    let mut right = 0;
+    let mut right_for_clients = 0;
     for seed in seeds(30, 300) {
         let (text, fault) = lab(seed);
         let (logs, truths, end) = play(&text, seed);

@@ -71,7 +71,8 @@ pub(super) fn lab(seed: u64) -> (String, &'static Fault) {
         .0
         .replace("NODE", &format!("n{node}"))
         .replace("OTHERS", &others);
-    let (owner, wait) = (1 + rng.below(count), 90_000 + rng.below(60_000));
+    let owner = 1 + rng.below(count);
+    let wait = 90_000 + rng.below(60_000);
     let step = step.replace("PASSIVE", &format!("n{}", owner % count + 1));
     let text = format!(
         "lab: 6
@@ -121,7 +122,9 @@ pub(super) fn open(lab: &str, seed: u64) -> sim::Session {
 
 pub(super) fn logs_of_session(session: &sim::Session) -> Vec<(String, String)> {
     let world: &dyn lab_backend::Backend = session.world();
-    let (plan, entries, start) = (&world.plan, world.log.entries(), world.wall_start());
+    let plan = &world.plan;
+    let entries = world.log.entries();
+    let start = world.wall_start();
     lab_report::cluster_log::files_of_all(plan, entries, start)
 }
 
@@ -159,7 +162,8 @@ struct Tally {
 /// Checks one seed; returns what is wrong with the answers.
 fn check(seed: u64, tallies: &mut BTreeMap<&str, Tally>) -> Vec<String> {
     let (text, (step, classes, causes)) = lab(seed);
-    let (logs, tally) = (logs_of(&text, seed), tallies.entry(step).or_default());
+    let logs = logs_of(&text, seed);
+    let tally = tallies.entry(step).or_default();
     let whole = report(&logs, || true);
     let first = &whole.incidents[0];
     let is_named =
@@ -207,8 +211,10 @@ fn a_fault_is_named_and_no_other_cause_is_proven_also_with_rows_missing() {
         .iter()
         .for_each(|(step, tally)| eprintln!("{tally:?}: {step:.70}"));
     let sum = |count: fn(&Tally) -> u32| tallies.values().map(count).sum::<u32>();
-    let (labs, named) = (sum(|it| it.labs), sum(|it| it.named));
-    let (proven, later) = (sum(|it| it.proven), sum(|it| it.proven_with_fewer_rows));
+    let labs = sum(|it| it.labs);
+    let named = sum(|it| it.named);
+    let proven = sum(|it| it.proven);
+    let later = sum(|it| it.proven_with_fewer_rows);
     eprintln!(
         "{labs} labs: {named} named, {proven} proven, {later} proven without half of the rows"
     );

@@ -41,7 +41,8 @@ const NODES: [&str; 9] = [
 const GAPS: [u32; 6] = [0, 0, 1, 10, 40, 200];
 
 fn file(rng: &mut Rng) -> (String, Vec<u8>) {
-    let (mut seconds, mut rows) = (0, Vec::new());
+    let mut seconds = 0;
+    let mut rows = Vec::new();
     for _ in 0..=rng.below(6) {
         seconds += rng.pick(&GAPS).unwrap();
         let mut row = format!("{seconds} {}", rng.pick(ROWS).unwrap());

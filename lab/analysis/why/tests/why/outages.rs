@@ -163,7 +163,8 @@ fn each_of_two_events_has_only_its_own_downtime() {
         .flat_map(|a| EVENTS.iter().map(move |b| (a, b)));
     for (first, second) in test_depth::sample(7, pairs) {
         let owner = if first.1 == Class::Resource { 1 } else { 2 };
-        let (a, b) = (on(first.0, 1), on(second.0, owner));
+        let a = on(first.0, 1);
+        let b = on(second.0, owner);
         for gap in [10, 40, 150] {
             let steps = format!("{a}, {{ run: {gap}s }}, {b}, {{ run: 2m }}");
             let found = periods_in_lab(LAB, &steps);

@@ -136,10 +136,8 @@ fn an_event_is_read_in_any_language_and_its_code_page() {
             .split('|')
             .zip(values)
             .map(|(label, value)| format!("{label}: {value}\n"));
-        let (columns, cell) = (
-            [5, 2, 1, 3, 4].map(|at| labels.split('|').nth(at).unwrap()),
-            message.replace('"', "\"\""),
-        );
+        let columns = [5, 2, 1, 3, 4].map(|at| labels.split('|').nth(at).unwrap());
+        let cell = message.replace('"', "\"\"");
         let row = format!("-,24.03.2025 10:00:00,{},1069,-,\"{cell}\"", values[1]);
         let texts = [
             lines.collect::<String>(),

@@ -22,7 +22,8 @@ const MORE: [&str; 8] = [
 
 /// Returns `cluster` if there is no quorum, and else the nodes and roles that are down.
 fn truth(session: &sim::Session) -> BTreeSet<String> {
-    let (world, members): (&dyn Backend, _) = (session.world(), session.observer().quorate());
+    let world: &dyn Backend = session.world();
+    let members = session.observer().quorate();
     if members.is_empty() {
         return BTreeSet::from(["cluster".to_owned()]);
     }
@@ -39,14 +40,16 @@ fn truth(session: &sim::Session) -> BTreeSet<String> {
 
 #[test]
 fn what_is_called_down_is_down_in_the_simulator() {
-    let (mut all, mut right) = (0, 0);
+    let mut all = 0;
+    let mut right = 0;
     for seed in seeds(20, 300) {
         let mut rng = Rng::new(seed, 112);
         let more = [(); 2].map(|()| format!("  - {}\n  - run: 8m\n", rng.pick(&MORE).unwrap()));
         let text = lab(seed).0 + &more.concat();
         let mut session = open(&text, seed);
         lab_player::prepare(&mut session);
-        let (truth, logs) = (truth(&session), logs_of_session(&session));
+        let truth = truth(&session);
+        let logs = logs_of_session(&session);
         // Logs cannot show that all nodes have lost their power.
         if session.world().live().is_empty() {
             continue;

@@ -64,10 +64,8 @@ fn the_failed_object_and_its_first_error_are_named_also_without_phrases() {
     for (rows, causes, parts) in REASONS {
         let mut reader = Reader::without_phrases();
         reader.read("log", Cursor::new(log(rows))).unwrap();
-        let (bare, report) = (
-            Report::of(&reader.finish(Options::default()), None),
-            report(rows),
-        );
+        let bare = Report::of(&reader.finish(Options::default()), None);
+        let report = report(rows);
         assert_eq!(
             Vec::from_iter(report.incidents.iter().map(|it| it.cause)),
             *causes,
@@ -99,7 +97,8 @@ fn unrelated_rows_change_no_cause() {
         .map(|it| it.0)
         .chain(CASES.iter().map(|it| it.0));
     for (rows, seed) in extracts.flat_map(|rows| (0..40).map(move |seed| (rows, seed))) {
-        let (before, mut rng) = (report(rows).incidents.remove(0), Rng::new(seed, 2));
+        let before = report(rows).incidents.remove(0);
+        let mut rng = Rng::new(seed, 2);
         let more =
             [30, 30, 200].map(|it| format!("{} {}", rng.below(it), rng.pick(UNRELATED).unwrap()));
         let after = report(&[rows, &more.each_ref().map(String::as_str)].concat());

@@ -266,7 +266,8 @@ fn a_log_that_is_cut_off_does_not_show_that_its_node_fell_silent() {
 #[test]
 fn a_node_that_restarts_often_does_not_hide_an_earlier_loss_of_all_nodes() {
     let row = |process: u32, second: u32, text: &str| {
-        let (hour, minute) = (second / 3_600, second / 60 % 60);
+        let hour = second / 3_600;
+        let minute = second / 60 % 60;
         let time = format!("2025/03/24-{hour:02}:{minute:02}:{:02}.000", second % 60);
         format!("{process:08x}.00000b24::{time} INFO  {text}\n")
     };

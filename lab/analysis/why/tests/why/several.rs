@@ -63,7 +63,8 @@ fn step(Planted { fault, node, at }: &Planted) -> String {
 }
 
 fn lab(seed: u64) -> (String, Vec<Planted>) {
-    let (mut rng, mut at) = (Rng::new(seed, 82), 60);
+    let mut rng = Rng::new(seed, 82);
+    let mut at = 60;
     // A fault of the whole network has no node, and would hide the others.
     let faults = Vec::from_iter(FAULTS.iter().filter(|it| !it.0.contains("network:")));
     let planted = Vec::from_iter((1..=*rng.pick(&[1, 2, 3, 3]).unwrap()).map(|node| {
@@ -137,7 +138,8 @@ impl Planted {
 
 #[test]
 fn each_fault_is_named_with_its_node_and_time() {
-    let (mut tallies, mut wrong) = (BTreeMap::<&str, (u32, u32)>::new(), Vec::new());
+    let mut tallies = BTreeMap::<&str, (u32, u32)>::new();
+    let mut wrong = Vec::new();
     for seed in seeds(3, 30) {
         let (text, planted) = lab(seed);
         let mut logs = logs_of(&text, seed);

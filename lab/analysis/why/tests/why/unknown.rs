@@ -26,14 +26,10 @@ fn no_failure_is_found_only_in_rows_that_were_understood() {
 
 #[test]
 fn a_crash_of_sql_server_is_proven_only_by_its_end() {
-    let (start, crash) = (
-        "1 spid5s Starting up database 'master'.",
-        "2 spid5s Stack Overflow Dump not possible - Exception c00000fd",
-    );
-    let (ready, end) = (
-        "1 spid5s Recovery is complete.",
-        "3 spid5s SQL Server shutdown has been initiated",
-    );
+    let start = "1 spid5s Starting up database 'master'.";
+    let crash = "2 spid5s Stack Overflow Dump not possible - Exception c00000fd";
+    let ready = "1 spid5s Recovery is complete.";
+    let end = "3 spid5s SQL Server shutdown has been initiated";
     for (rows, cause, certainty) in [
         (
             &[start, crash, end][..],
@@ -145,16 +141,14 @@ fn guests_that_lose_their_volume_are_one_incident() {
         )))
         };
     for (code, incidents) in [("0x3", 1), ("0xe", 2)] {
-        let (guests, mut rows) = (
-            guests(code),
-            vec![
-                "1 n1 FailoverClustering 5120 Volume 'V1' ('D2') has entered a paused state \
+        let guests = guests(code);
+        let mut rows = vec![
+            "1 n1 FailoverClustering 5120 Volume 'V1' ('D2') has entered a paused state \
                  because of 'STATUS_DEVICE_NOT_CONNECTED(c000009d)'.",
-                "3 n1 FailoverClustering 1069 resource 'D2' of type 'Physical Disk' in clustered \
+            "3 n1 FailoverClustering 1069 resource 'D2' of type 'Physical Disk' in clustered \
                  role '0a0a0a0a-1111-4222-8333-944455556666' failed",
-                "61 n1 FailoverClustering 5142 Volume 'V1' ('D2') is no longer accessible",
-            ],
-        );
+            "61 n1 FailoverClustering 5142 Volume 'V1' ('D2') is no longer accessible",
+        ];
         rows.extend(guests.iter().map(String::as_str));
         let report = report(&rows);
         assert_eq!(report.incidents.len(), incidents, "{report}");

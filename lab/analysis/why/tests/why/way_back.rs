@@ -56,7 +56,8 @@ struct Case<'c> {
 
 impl Case<'_> {
     fn check(&mut self) {
-        let (lab, quorate) = (self.lab, self.lab.quorate());
+        let lab = self.lab;
+        let quorate = self.lab.quorate();
         self.tally.down += u32::from(!self.report.down.is_empty());
         self.tally.without_quorum += u32::from(quorate.is_empty());
         self.tally.forced += u32::from(!lab.session.forced_nodes().is_empty());
@@ -80,7 +81,8 @@ impl Case<'_> {
     }
 
     fn check_down(&mut self) {
-        let (lab, quorate) = (self.lab, self.lab.quorate());
+        let lab = self.lab;
+        let quorate = self.lab.quorate();
         let cluster = self
             .report
             .down
@@ -131,7 +133,9 @@ impl Case<'_> {
     }
 
     fn check_alarms(&mut self) {
-        let (lab, quorate, mut wrong) = (self.lab, self.lab.quorate(), Vec::new());
+        let lab = self.lab;
+        let quorate = self.lab.quorate();
+        let mut wrong = Vec::new();
         // No fault hits the witness, but a forced cluster may have given it up.
         let has_witness = self
             .report
@@ -161,7 +165,8 @@ impl Case<'_> {
 
     /// Runs a step; returns whether it has worked.
     fn run(&mut self, lab: &mut Broken, step: &Step) -> bool {
-        let (was_split, had_quorum) = (lab.is_split(), !lab.quorate().is_empty());
+        let was_split = lab.is_split();
+        let had_quorum = !lab.quorate().is_empty();
         let mut goals = Vec::from_iter(step.commands.iter().filter_map(|it| run_command(lab, it)));
         let is_forced = has_command(step, "-ForceQuorum");
         if is_forced {
@@ -220,7 +225,8 @@ impl Case<'_> {
             .iter()
             .filter(|it| it.trial != StepOutcome::Outside);
         let (alternatives, steps): (Vec<_>, Vec<_>) = all.partition(|it| it.is_alternative);
-        let (mut lab, mut has_worked) = (self.lab.clone(), true);
+        let mut lab = self.lab.clone();
+        let mut has_worked = true;
         for step in &steps {
             if has_command(step, "Start-ClusterNode") {
                 let nodes = Vec::from_iter(step.commands.iter().map(|it| object(it).to_owned()));
@@ -388,7 +394,8 @@ fn search(seeds: impl Iterator<Item = u64>, sabotage: impl Fn(&mut Report)) -> T
             *text = format!("seed {seed}: {text}");
         }
         if std::env::var("WHY_SHOW").is_ok() {
-            let (logged, is_current) = (&input.logged, input.is_current);
+            let logged = &input.logged;
+            let is_current = input.is_current;
             eprintln!(
                 "{}# logs of {logged:?}, current listing: {is_current}\n{report}",
                 lab.story

@@ -31,7 +31,8 @@ pub fn listen(
     accept: impl Fn(Call) -> bool + Clone + Send + 'static,
 ) -> io::Result<()> {
     let secret = format!("{}{}", Uid::new()?, Uid::new()?);
-    let (listener, lab) = (local::listen(path, &secret)?, Span::current());
+    let listener = local::listen(path, &secret)?;
+    let lab = Span::current();
     let server = thread::Builder::new().name("requests".to_owned());
     server.spawn(move || {
         for (id, stream) in listener
@@ -39,10 +40,8 @@ pub fn listen(
             .filter_map(|it| it.inspect_err(|_| thread::sleep(ACCEPT_PAUSE)).ok())
             .enumerate()
         {
-            let (accept, span) = (
-                accept.clone(),
-                tracing::info_span!(parent: &lab, "request", id),
-            );
+            let accept = accept.clone();
+            let span = tracing::info_span!(parent: &lab, "request", id);
             let secret = secret.clone();
             // If no thread can be started, the connection is closed.
             let _started = thread::Builder::new().spawn(move || {
@@ -84,7 +83,8 @@ fn talk(stream: &Stream, accept: &impl Fn(Call) -> bool) -> io::Result<()> {
         }
     };
     tracing::debug!(?request, "received");
-    let ((responses, received), span) = (mpsc::channel(), Span::current());
+    let (responses, received) = mpsc::channel();
+    let span = Span::current();
     match accept(Call {
         request,
         responses,

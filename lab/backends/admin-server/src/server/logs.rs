@@ -35,7 +35,8 @@ pub(super) fn events(
         provider: None,
     };
     let own = world.log.notices(0).filter_map(|(at, by, notice)| {
-        let (id, text) = (notice.event_id()?, words::notice_text(notice, names));
+        let id = notice.event_id()?;
+        let text = words::notice_text(notice, names);
         Some(of_cluster(
             start + at.as_millis(),
             names.of_node(by),

@@ -15,7 +15,8 @@ pub(super) fn set(
     on: bool,
     ignores_detached: bool,
 ) -> Result<(), String> {
-    let (names, spaces) = (&world.plan.names, world.outside.products().spaces());
+    let names = &world.plan.names;
+    let spaces = world.outside.products().spaces();
     let mut pools = world.plan.products.pools.iter();
     let pool = pools.find(|it| names.of_array(it.array) == name).cloned();
     let pool = pool.ok_or_else(|| format!("there is no pool `{name}`"))?;

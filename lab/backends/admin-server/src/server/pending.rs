@@ -258,11 +258,12 @@ cluster:
             let fault = session.parse_fault(fault).unwrap();
             session.fault(&fault).unwrap();
         }
-        let (operation, (client, responses)) =
-            (serde_json::from_str(operation).unwrap(), mpsc::channel());
+        let operation = serde_json::from_str(operation).unwrap();
+        let (client, responses) = mpsc::channel();
         let underway = session.operate(&operation).unwrap();
         let pending = Pending::new(Some(&operation), underway, session.world().now(), client);
-        let (mut pending, mut watches) = (pending.waiting(Some(wait)), Vec::new());
+        let mut pending = pending.waiting(Some(wait));
+        let mut watches = Vec::new();
         while !pending.serve(&mut session, false, &mut watches) {
             session.run_to_change(pending.due());
         }

@@ -82,7 +82,8 @@ impl Booted {
     ) -> Self {
         let stage = Arc::new(Mutex::new(Stage::Booting));
         let has_check = commands.boot.active_healthcheck().is_some();
-        let (probes, main) = (Arc::default(), Main::default());
+        let probes = Arc::default();
+        let main = Main::default();
         let run = Run {
             main: main.clone(),
             probes: Arc::clone(&probes),
@@ -250,8 +251,10 @@ impl Run {
     fn watch(&self) {
         let check = self.commands.boot.active_healthcheck();
         self.set(check.map_or(Stage::Healthy, |_| Stage::Starting));
-        let (mut began, mut failures) = (Instant::now(), 0);
-        let (mut next, [mut delay, longest]) = (began, RESTART_DELAYS);
+        let mut began = Instant::now();
+        let mut failures = 0;
+        let mut next = began;
+        let [mut delay, longest] = RESTART_DELAYS;
         while self.has_power() && (self.main.0.lock().is_some() || check.is_some()) {
             if began.elapsed() >= RESTART_STEADY {
                 delay = RESTART_DELAYS[0];
@@ -328,7 +331,8 @@ impl Run {
     }
 
     fn execute(&self, argv: &[String], timeout: Duration, is_logged: bool) -> Result<(), String> {
-        let (line, began) = (command_line(argv), Instant::now());
+        let line = command_line(argv);
+        let began = Instant::now();
         let mut child = self
             .spawn(&self.launch(argv), is_logged)
             .map_err(|why| format!("`{line}`: {why}"))?;

@@ -83,7 +83,8 @@ impl Readiness {
     }
 
     pub(super) fn is_ready(&mut self, session: &Session<Live>) -> bool {
-        let (lab, seen) = (session.world(), session.observe());
+        let lab = session.world();
+        let seen = session.observe();
         if lab.boots.unhealthy(&lab.plan).next().is_some()
             || !late_nodes(session, &seen).is_empty()
             || !late_groups(session, &seen, self.roles).is_empty()
@@ -130,7 +131,8 @@ pub(super) fn failed_commands(lab: &Live) -> Vec<String> {
 
 /// Describes the nodes and roles that are not ready, with their log messages.
 pub(super) fn not_ready(session: &Session<Live>, roles: Roles) -> Vec<String> {
-    let (lab, seen) = (session.world(), session.observe());
+    let lab = session.world();
+    let seen = session.observe();
     let nodes = late_nodes(session, &seen).into_iter();
     let nodes = nodes.map(|name| format!("node {name} is not up"));
     let mut groups = BTreeSet::from_iter(late_groups(session, &seen, roles));
@@ -246,7 +248,8 @@ fn describe(lab: &Live, seen: &Observation, group: GroupId) -> Vec<String> {
     let state = state.map_or("not online".to_owned(), |it| it.to_string());
     let owner = seen.owner(group).map(|it| names.of_node(it));
     let on = owner.as_ref().map(|it| format!(" on {it}"));
-    let (name, on) = (names.of_group(group), on.unwrap_or_default());
+    let name = names.of_group(group);
+    let on = on.unwrap_or_default();
     let mut lines = vec![format!("group {name} is {state}{on}")];
     let resources = lab.plan.model.of_group(group);
     lines.extend(resources.filter_map(|(id, it)| resource(lab, seen, id, &it.name)));

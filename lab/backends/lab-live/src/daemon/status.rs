@@ -6,7 +6,8 @@ use lab_session::Session;
 use crate::live::{BootState, Live, iqn};
 
 pub(super) fn of(session: &Session<Live>) -> Status {
-    let (live, mut status) = (session.world(), admin_server::status::of(session));
+    let live = session.world();
+    let mut status = admin_server::status::of(session);
     live.folder().identify(&mut status);
     status.ports = live.ports.status(&live.plan);
     for BootState {

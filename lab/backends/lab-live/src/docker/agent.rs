@@ -118,7 +118,8 @@ pub fn run_machine(options: MachineOptions) -> io::Result<()> {
 }
 
 fn accept_commands(socket: &Path) -> io::Result<()> {
-    let (listener, program) = (relay::listen(socket)?, std::env::current_exe()?);
+    let listener = relay::listen(socket)?;
+    let program = std::env::current_exe()?;
     thread::spawn(move || {
         for stream in listener.incoming().filter_map(control::accepted) {
             let program = program.clone();

@@ -63,7 +63,8 @@ impl Container {
         report: impl Fn(String) + Send + 'static,
     ) -> Self {
         let (jobs, due) = mpsc::channel();
-        let (worker, container) = (engine.clone(), name.clone());
+        let worker = engine.clone();
+        let container = name.clone();
         let agent = Arc::clone(&line);
         thread::spawn(move || work(&worker, (&container, &agent), &due, &report));
         Self {

@@ -86,7 +86,8 @@ mod tests {
         fs::write(folder.path().join("config.json"), current).unwrap();
         assert_eq!(first(&[]).unwrap(), "/own.sock");
         assert_eq!(first(&[("DOCKER_CONTEXT", "default")]).unwrap(), SOCKETS[0]);
-        let (far, gone) = (("DOCKER_CONTEXT", "far"), ("DOCKER_CONTEXT", "gone"));
+        let far = ("DOCKER_CONTEXT", "far");
+        let gone = ("DOCKER_CONTEXT", "gone");
         assert!(first(&[far]).unwrap_err().contains("`far` is ssh://server"));
         assert!(
             first(&[gone])

@@ -59,7 +59,8 @@ impl Engine {
         if self.is_recorded(lab)? {
             return Ok(());
         }
-        let (path, text) = (file(lab), serde_json::to_vec(&self.identity()?));
+        let path = file(lab);
+        let text = serde_json::to_vec(&self.identity()?);
         let written = text.map_err(io::Error::from);
         let written = written.and_then(|it| durable::write(&path, &it));
         written.map_err(LabError::path("write to", &path))
@@ -87,7 +88,8 @@ impl Engine {
     }
 
     fn identity(&self) -> Result<Identity, LabError> {
-        let (info, socket) = (self.info()?, self.socket());
+        let info = self.info()?;
+        let socket = self.socket();
         Ok(Identity {
             socket: fs::canonicalize(socket).map_err(LabError::path("find", socket))?,
             id: info.id,

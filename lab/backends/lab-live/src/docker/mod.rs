@@ -213,7 +213,8 @@ impl Docker {
         wanted: &mut [Wanted],
         origins: &Origins,
     ) -> Result<Bodies, LabError> {
-        let (nature, program) = (self.engine.nature()?, &self.docker_options.program);
+        let nature = self.engine.nature()?;
+        let program = &self.docker_options.program;
         let accounts = lab.path().join(spec::ACCOUNTS);
         users::write_accounts(&accounts).map_err(LabError::path("write to", &accounts))?;
         if self.docker_options.is_kept || origins.values().any(|it| it.config.is_some()) {
@@ -223,7 +224,8 @@ impl Docker {
         for wanted in wanted {
             let unknown = || LabError::process(&wanted.name, "its image is not recorded");
             let origin = origins.get(&wanted.name).ok_or_else(unknown)?;
-            let (config, boot) = (origin.config.as_ref(), &mut wanted.software.boot);
+            let config = origin.config.as_ref();
+            let boot = &mut wanted.software.boot;
             wanted.stop_signal = config.and_then(|it| it.stop_signal.clone());
             let runs_image = !wanted.is_in_cluster;
             if let Some(config) = config.filter(|_| runs_image || !boot.command().is_empty()) {
@@ -289,7 +291,8 @@ fn user(nature: &Nature) -> String {
     if nature.is_rootless {
         return ROOT.to_owned();
     }
-    let (user, group) = (rustix::process::getuid(), rustix::process::getgid());
+    let user = rustix::process::getuid();
+    let group = rustix::process::getgid();
     format!("{}:{}", user.as_raw(), group.as_raw())
 }
 

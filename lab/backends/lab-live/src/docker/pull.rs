@@ -20,7 +20,8 @@ pub(super) fn find(engine: &Engine, name: &str, print: fn(&str)) -> Result<Image
     if let Some(found) = engine.image(name)? {
         return Ok(found);
     }
-    let (began, what) = (Instant::now(), format!("pull image {name}"));
+    let began = Instant::now();
+    let what = format!("pull image {name}");
     print(&format!("pulling image {name}"));
     pull(engine, name, print).map_err(|why| {
         let fix = "build it, or log in and run `docker pull` if it is private";
@@ -35,7 +36,8 @@ pub(super) fn find(engine: &Engine, name: &str, print: fn(&str)) -> Result<Image
 fn pull(engine: &Engine, name: &str, print: fn(&str)) -> Result<(), String> {
     let (docker, runtime) = engine.client();
     let options = CreateImageOptionsBuilder::default().from_image(&with_tag(name));
-    let (mut layers, mut printed) = (Layers::default(), None::<Instant>);
+    let mut layers = Layers::default();
+    let mut printed = None::<Instant>;
     runtime.block_on(async {
         let mut reports = docker.create_image(Some(options.build()), None, None);
         loop {

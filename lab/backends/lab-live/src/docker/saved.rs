@@ -27,7 +27,8 @@ pub fn saved_image(program: &Path) -> io::Result<SavedImage> {
     let image = Image::of(program)?;
     let layer = image.archive()?;
     let config = config(&image, &hash(&layer)).to_string();
-    let (layer_name, config_name) = ("layer.tar", format!("{}.json", hash(config.as_bytes())));
+    let layer_name = "layer.tar";
+    let config_name = format!("{}.json", hash(config.as_bytes()));
     let manifest = json!([{
         "Config": config_name,
         "RepoTags": [image.name()],

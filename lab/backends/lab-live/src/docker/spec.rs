@@ -141,7 +141,8 @@ impl Spec<'_> {
         let Some(config) = self.config else {
             return Ok(launch);
         };
-        let (options, is_root) = (self.docker_options, user(self.nature) == ROOT);
+        let options = self.docker_options;
+        let is_root = user(self.nature) == ROOT;
         // A disk that an ordinary user has mounted is closed to all other users.
         let has_mounts = options.has_mounts && self.wanted.is_in_cluster;
         let is_foreign = !is_root && !has_mounts;
@@ -198,7 +199,8 @@ impl Spec<'_> {
 
     /// Returns the arguments of the container's first process.
     fn command(&self) -> Result<Vec<String>, LabError> {
-        let (lab, wanted) = (self.lab, self.wanted);
+        let lab = self.lab;
+        let wanted = self.wanted;
         let path = |path: PathBuf| path.display().to_string();
         let socket = |array: usize| path(portal_socket(&lab.sockets(), array));
         let mut protocol = vec!["machine".to_owned(), wanted.name.clone()];
@@ -309,7 +311,8 @@ impl Spec<'_> {
     /// Returns the container's mounts. A bind of the machine replaces a standard mount with the
     /// same target, because an engine refuses two mounts on one target.
     fn mounts(&self) -> Vec<Mount> {
-        let (lab, wanted) = (self.lab, self.wanted);
+        let lab = self.lab;
+        let wanted = self.wanted;
         let written = [lab.sockets(), wanted.folder.clone(), lab.log(&wanted.name)];
         let read = [
             lab.lab_file(),
@@ -361,7 +364,8 @@ impl Spec<'_> {
 
     /// Returns the container's CPU limit, capped because Docker refuses more CPUs than there are.
     fn processors(&self) -> Option<u32> {
-        let (wants, name) = (self.wanted.processors?, &self.wanted.name);
+        let wants = self.wanted.processors?;
+        let name = &self.wanted.name;
         match self.nature.processors {
             _ if !self.nature.limits_processors => {
                 let text = format!("{name} asks for {wants} CPUs, but this engine limits none");

@@ -47,8 +47,10 @@ impl Docker {
         origins: &Origins,
         ledger: &mut Ledger,
     ) -> Result<(), LabError> {
-        let (began, count) = (Instant::now(), bodies.len());
-        let (progress, name_of) = (self.docker_options.progress, container_name);
+        let began = Instant::now();
+        let count = bodies.len();
+        let progress = self.docker_options.progress;
+        let name_of = container_name;
         let names = bodies
             .iter()
             .map(|(machine, _)| name_of(lab.uid(), machine))

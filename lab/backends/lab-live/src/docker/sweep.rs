@@ -40,7 +40,8 @@ pub(crate) fn halt(lab: &LabFolder) -> Result<(), LabError> {
 
 /// Returns the machines of a lab whose container exists.
 pub(super) fn machines(engine: &Engine, lab: &Uid) -> Result<BTreeSet<String>, LabError> {
-    let (listed, prefix) = (containers(engine, lab)?, container_name(lab, ""));
+    let listed = containers(engine, lab)?;
+    let prefix = container_name(lab, "");
     let names = listed.iter().flat_map(Listed::names);
     let machines = names.filter_map(|name| name.strip_prefix(&prefix));
     Ok(machines.map(str::to_owned).collect())

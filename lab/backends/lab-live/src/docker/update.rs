@@ -53,7 +53,8 @@ impl Images {
 
     /// Returns the machines whose container is of another image.
     pub(crate) fn replaced(&self, lab: &LabFolder) -> Result<BTreeSet<String>, LabError> {
-        let (engine, mut replaced) = (Engine::of(lab)?, BTreeSet::new());
+        let engine = Engine::of(lab)?;
+        let mut replaced = BTreeSet::new();
         for (machine, origin) in kept::read(lab.path())? {
             let is_same = match (self.0.get(&machine), &origin.config) {
                 (None, None) => true,
@@ -74,7 +75,8 @@ impl Images {
         [replaced, recreated]: [&BTreeSet<String>; 2],
         [snapshot, to]: [&Path; 2],
     ) -> Result<(), LabError> {
-        let (present, mut next) = (kept::read(lab.path())?, self.0.clone());
+        let present = kept::read(lab.path())?;
+        let mut next = self.0.clone();
         let mut archives = Vec::new();
         for (machine, saved) in kept::read(snapshot)? {
             let present = present.get(&machine).filter(|it| it.is_created);

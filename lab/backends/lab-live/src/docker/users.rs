@@ -34,7 +34,8 @@ pub(super) fn switch_to((user, group): (u32, u32)) -> io::Result<()> {
 /// if a directory service has that.
 pub(super) fn write_accounts(path: &Path) -> io::Result<()> {
     let mut text = fs::read_to_string("/etc/passwd").unwrap_or_default();
-    let (user, group) = (getuid().as_raw().to_string(), getgid().as_raw());
+    let user = getuid().as_raw().to_string();
+    let group = getgid().as_raw();
     if text.lines().all(|it| it.split(':').nth(2) != Some(&user)) {
         text.insert_str(0, &format!("lab:x:{user}:{group}::/tmp:/bin/sh\n"));
     }

@@ -133,7 +133,8 @@ impl Array {
     /// Returns a function that queries which node holds each disk. That function returns `None` if
     /// the target fails.
     pub(crate) fn holders(&self) -> impl FnMut() -> Option<Vec<(DiskId, Option<NodeId>)>> + use<> {
-        let (array, mut kept) = (self.clone(), None);
+        let array = self.clone();
+        let mut kept = None;
         move || {
             let mut session = kept.take().or_else(|| Session::open(&array.login).ok())?;
             let holder = |disk: &lab_plan::Disk| {
@@ -176,7 +177,8 @@ impl Array {
         for other in Folder::all(folder.path().parent().unwrap_or(Path::new("."))) {
             let _absent = fs::remove_file(LabFolder(other).external().join(&name));
         }
-        let (array, path) = (self.name.clone(), folder.external().join(name));
+        let array = self.name.clone();
+        let path = folder.external().join(name);
         let record = serde_json::to_vec(&Claim {
             array,
             portal,

@@ -130,7 +130,8 @@ impl Unit<'_> {
 
     /// Iterates over the chunks of the LUN, each as its first block and number of blocks.
     fn chunks(&self) -> impl Iterator<Item = (u64, u32)> + use<> {
-        let (all, most) = (self.disk.blocks, CHUNK_BYTES / self.disk.block_bytes);
+        let all = self.disk.blocks;
+        let most = CHUNK_BYTES / self.disk.block_bytes;
         let piece = move |lba| {
             (
                 lba,

@@ -122,7 +122,8 @@ impl Changes {
                     .collect()
             }),
         ];
-        let (old, new) = (&present.plan, &next.plan);
+        let old = &present.plan;
+        let new = &next.plan;
         for (kind, names) in kinds {
             self.fixed
                 .extend(other_names(kind, &names(old), &names(new)));
@@ -271,7 +272,8 @@ fn mounts(described: &Description) -> String {
 }
 
 fn other_settings(Description { lab, plan, .. }: &Description) -> String {
-    let (mut members, mut others) = (plan.members.clone(), plan.others.clone());
+    let mut members = plan.members.clone();
+    let mut others = plan.others.clone();
     for machine in members
         .iter_mut()
         .map(|it| &mut it.machine)
@@ -288,7 +290,8 @@ fn other_settings(Description { lab, plan, .. }: &Description) -> String {
 /// Returns the role or resource to which a key of the cluster database belongs, and its name.
 fn object_of(key: &str, plan: &Plan) -> (Option<Object>, String) {
     let key = key.split('\\').take(2).collect::<Vec<_>>().join("\\");
-    let (model, names) = (&plan.model, &plan.names);
+    let model = &plan.model;
+    let names = &plan.names;
     let groups = model
         .groups
         .keys()

@@ -79,12 +79,14 @@ fn compare(folder: &Path, listed: &Entries, found: &Entries) -> Result<(), Damag
 }
 
 fn entries(root: &Path) -> Result<Entries, Damage> {
-    let (mut found, mut folders) = (Entries::new(), vec![PathBuf::new()]);
+    let mut found = Entries::new();
+    let mut folders = vec![PathBuf::new()];
     while let Some(below) = folders.pop() {
         let folder = root.join(&below);
         for entry in fs::read_dir(&folder).map_err(Damage::reading(&folder))? {
             let entry = entry.map_err(Damage::reading(&folder))?;
-            let (path, name) = (entry.path(), below.join(entry.file_name()));
+            let path = entry.path();
+            let name = below.join(entry.file_name());
             let read = entry.file_type().and_then(|kind| match kind {
                 _ if kind.is_dir() && is_opaque(&path) => Ok(Entry::OpaqueFolder),
                 _ if kind.is_dir() => Ok(Entry::Folder),
@@ -118,7 +120,9 @@ fn text(path: PathBuf) -> String {
 fn sum_up(path: &Path) -> io::Result<Entry> {
     let file = File::open(path)?;
     let length = file.metadata()?.len();
-    let (mut crc, mut at, mut piece) = (0, 0, Vec::new());
+    let mut crc = 0;
+    let mut at = 0;
+    let mut piece = Vec::new();
     while at < length {
         at = match seek(&file, SeekFrom::Data(at)) {
             Err(Errno::NXIO) => break,
@@ -140,7 +144,8 @@ fn sum_up(path: &Path) -> io::Result<Entry> {
 #[test]
 fn holes_may_be_filled_and_nothing_else_may_change() {
     let snapshot = tempfile::tempdir().unwrap();
-    let (disk, extra) = (snapshot.path().join("disk"), snapshot.path().join("extra"));
+    let disk = snapshot.path().join("disk");
+    let extra = snapshot.path().join("extra");
     File::create(&disk)
         .unwrap()
         .write_all_at(b"data", 1 << 20)

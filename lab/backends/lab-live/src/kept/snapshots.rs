@@ -91,7 +91,8 @@ impl Kept {
     pub fn save(&self, name: &str) -> Result<(), LabError> {
         self.verify()?;
         self.folder.make_private()?;
-        let (snapshots, lab) = (self.folder.snapshots(), self.folder.path());
+        let snapshots = self.folder.snapshots();
+        let lab = self.folder.path();
         let sources = FOLDERS.iter().chain(&DESCRIPTION).map(|it| lab.join(it));
         let saved = self.copy(sources).and_then(|copy| {
             docker::kept::save(&self.folder, &copy)?;
@@ -165,10 +166,8 @@ impl Kept {
         if snapshots.iter().all(|it| self.describing(&it.path) != lab) {
             return Ok(());
         }
-        let (copy, original) = (
-            self.copy(DESCRIPTION.map(|it| lab.join(it)))?,
-            lab.join(ORIGINAL),
-        );
+        let copy = self.copy(DESCRIPTION.map(|it| lab.join(it)))?;
+        let original = lab.join(ORIGINAL);
         let named = durable::sync_all(&copy).and_then(|()| durable::rename(&copy, &original));
         named.map_err(LabError::path("write to", &original))
     }
@@ -265,7 +264,8 @@ pub(super) fn finish_restore(folder: &LabFolder) -> Result<(), LabError> {
         docker::kept::remove_replaced(folder, &restoring)?;
     }
     for entry in all_data().chain(DESCRIPTION) {
-        let (new, old) = (restoring.join(entry), folder.path().join(entry));
+        let new = restoring.join(entry);
+        let old = folder.path().join(entry);
         if new.is_dir() {
             remove_folder(&old)?;
         } else if new.exists() {

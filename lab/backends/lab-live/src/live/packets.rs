@@ -98,7 +98,8 @@ impl Packets {
         let socket = UdpSocket::bind((from, 0))?;
         socket.connect(self.wins())?;
         socket.send(packet)?;
-        let (mut answer, mut timeout) = (vec![0; ANSWER_BYTES_MAX], Timing::WINDOWS.unicast);
+        let mut answer = vec![0; ANSWER_BYTES_MAX];
+        let mut timeout = Timing::WINDOWS.unicast;
         for _ in 0..=WAITS_MAX {
             socket.set_read_timeout(Some(timeout))?;
             let length = socket.recv(&mut answer)?;
@@ -157,7 +158,8 @@ impl Services for Packets {
         domain: &str,
         _now: WallTime,
     ) -> Option<(Initiator, Vec<u8>)> {
-        let (server, now) = (format!("{HOST}.{domain}"), wall_time());
+        let server = format!("{HOST}.{domain}");
+        let now = wall_time();
         let mut kdc = |request: &[u8], _: &mut dyn Entropy| self.sockets.kerberos(request);
         let ticket = account.ticket(["DNS", &server], &mut kdc, now, &mut Random);
         Some(Initiator::begin(&ticket.ok()?, now, &mut Random))

@@ -44,7 +44,8 @@ impl Live {
     /// Lets network names finish their start. One that is stopped between creating its computer
     /// object and storing that in the cluster database never comes online again.
     fn await_names(&mut self) {
-        let (mut calm_since, until) = (Instant::now(), Instant::now() + NAMES_MAX);
+        let mut calm_since = Instant::now();
+        let until = Instant::now() + NAMES_MAX;
         while self.plan.directory.is_some() && calm_since.elapsed() < CALM && Instant::now() < until
         {
             self.run(self.site.after(POLL));
@@ -84,8 +85,10 @@ impl Live {
     /// its programs and drop the caches of its disks. Returns a line for each program that is
     /// killed.
     fn end_roles(&mut self) -> Vec<String> {
-        let (began, limit) = (Instant::now(), longest_end_of_roles(&self.state.plan));
-        let (mut killed, mut read) = (Vec::new(), 0);
+        let began = Instant::now();
+        let limit = longest_end_of_roles(&self.state.plan);
+        let mut killed = Vec::new();
+        let mut read = 0;
         self.state.log.unread(&mut read);
         self.hosts.tell_all(&FromLab::Stopping);
         let mut running = self.running_resources();
@@ -99,7 +102,8 @@ impl Live {
             let plan = &self.state.plan;
             let entries = self.state.log.unread(&mut read).iter();
             killed.extend(entries.filter_map(|it| killed_program(it, plan)));
-            let (is_late, nodes) = (began.elapsed() >= limit, self.those(|it| it.runs));
+            let is_late = began.elapsed() >= limit;
+            let nodes = self.those(|it| it.runs);
             let cut_off = running
                 .iter()
                 .filter(|it| is_late || !nodes.contains(it.node));

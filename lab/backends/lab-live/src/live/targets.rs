@@ -514,7 +514,8 @@ impl TargetProcess {
                 let what = format!("the target of array {name}");
                 LabError::process(&what, reason(&launcher.log()))
             })?;
-            let (control, disks) = (control.clone(), disks.clone());
+            let control = control.clone();
+            let disks = disks.clone();
             holders::poll(
                 move || holders::at_control(&control, &disks),
                 asked,
@@ -593,7 +594,8 @@ fn lost(array: &str) -> impl FnOnce(std::io::Error) -> LabError {
 fn unit(disk: &lab_plan::Disk, reservations: bool) -> String {
     let bytes = disk.blocks * u64::from(disk.block_bytes);
     let physical = 1_u32 << disk.physical_exponent;
-    let (lun, block) = (disk.lun, disk.block_bytes);
+    let lun = disk.lun;
+    let block = disk.block_bytes;
     let more = if reservations { "" } else { ",no-reservations" };
     format!("{lun}={bytes},block={block},physical={physical}{more}")
 }

@@ -28,7 +28,8 @@ pub(super) fn scan(root: &Path) -> BTreeSet<SystemTime> {
 
 /// Returns the files and empty directories below `root` in its file system, with relative paths.
 pub(super) fn leaves(root: &Path) -> Vec<(PathBuf, fs::Metadata)> {
-    let (mut leaves, mut room) = (Vec::new(), ENTRIES_MAX);
+    let mut leaves = Vec::new();
+    let mut room = ENTRIES_MAX;
     let device = fs::metadata(root).map(|it| it.dev()).ok();
     let mut directories = vec![(PathBuf::new(), None)];
     while let Some((directory, metadata)) = directories.pop() {
@@ -65,7 +66,8 @@ pub(super) fn scan_in_time(root: PathBuf) -> BTreeSet<SystemTime> {
 
 /// Returns a file's ctime. Unlike the modification time, no program can set it.
 pub(super) fn change_time(metadata: &fs::Metadata) -> Option<SystemTime> {
-    let (seconds, nanos) = (metadata.ctime(), metadata.ctime_nsec());
+    let seconds = metadata.ctime();
+    let nanos = metadata.ctime_nsec();
     UNIX_EPOCH.checked_add(Duration::new(
         seconds.try_into().ok()?,
         nanos.try_into().ok()?,

@@ -45,7 +45,8 @@ pub(super) struct Disk {
 
 impl Disk {
     pub(super) fn of(disk: &lab_plan::Disk, plan: &Plan, folder: &LabFolder, clock: Clock) -> Self {
-        let (lun, array) = (plan.names.of_disk(disk.id), plan.arrays.get(disk.array));
+        let lun = plan.names.of_disk(disk.id);
+        let array = plan.arrays.get(disk.array);
         let file = disk_file(&folder.array(array.map_or("", |it| &it.name)), disk.lun);
         let stem = MountPoint::of(folder, "", disk).directory;
         let is_recorded = plan.programs.records_disks

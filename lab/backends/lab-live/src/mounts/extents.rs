@@ -25,7 +25,8 @@ struct Extent {
 impl Extents {
     /// Reads a throwaway image of a disk, and removes it.
     pub(super) fn of_image(image: &Path, disk: &Disk, lab: &str) -> io::Result<Self> {
-        let (partition, mut extents) = (linux_partition(image, disk.block_bytes)?, Vec::new());
+        let partition = linux_partition(image, disk.block_bytes)?;
+        let mut extents = Vec::new();
         let _mounted = Mounted::of_image(image, partition.clone(), &disk.stem, lab)?;
         image::remove(image)?;
         for (file, _) in changes::leaves(&disk.stem)
@@ -67,10 +68,8 @@ impl Extents {
 impl Extent {
     /// Returns the file offsets of its first and its last byte among these bytes of the disk.
     fn offsets(&self, bytes: &Range<u64>) -> Option<(u64, u64)> {
-        let (start, end) = (
-            bytes.start.max(self.bytes.start),
-            bytes.end.min(self.bytes.end),
-        );
+        let start = bytes.start.max(self.bytes.start);
+        let end = bytes.end.min(self.bytes.end);
         (start < end).then(|| {
             [start, end - 1]
                 .map(|it| it - self.bytes.start + self.offset)

@@ -85,7 +85,8 @@ impl Recorder {
             let file = File::options().read(true).write(true).open(&path)?;
             image::remove(&path).map(|()| file)
         };
-        let (log, durable) = (open("log")?, open("base")?);
+        let log = open("log")?;
+        let durable = open("base")?;
         let mut entries = recording::entries(&log)?;
         let is_cut_short = entries
             .pop_if(|it| it.bytes.start == recording::CUT_SHORT)
@@ -148,10 +149,8 @@ impl Replayer {
         let size = usize::try_from(block_bytes).map_err(io::Error::other)?;
         let change = |entry: &Entry| {
             let Range { start, end } = entry.bytes;
-            let (old, new) = (
-                read(&disk, start, end - start)?,
-                read(&self.log, entry.position, end - start)?,
-            );
+            let old = read(&disk, start, end - start)?;
+            let new = read(&self.log, entry.position, end - start)?;
             disk.write_all_at(&new, start)?;
             let blocks = (start / block_bytes..).zip(old.chunks(size).zip(new.chunks(size)));
             let mut changed = blocks

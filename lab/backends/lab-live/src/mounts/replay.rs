@@ -55,17 +55,16 @@ impl Replay {
         };
         let mut events = BTreeMap::new();
         for (&disk, replayer) in &self.replayers {
-            let (unit, time) = (self.service.disk(disk)?, &mut recording.time);
+            let unit = self.service.disk(disk)?;
+            let time = &mut recording.time;
             *time = time.start.max(replayer.time.start)..time.end.min(replayer.time.end);
             recording.is_cut_short |= replayer.is_cut_short;
             let superblock = linux_partition(&unit.file, unit.block_bytes)?.start + SUPERBLOCK;
             recording.atomic.push((disk, superblock / unit.block_bytes));
             let path = unit.stem.with_extension("state");
             let changes = replayer.changes(unit.block_bytes, &path)?;
-            let (extents, mut overwritten) = (
-                Extents::of_image(&path, unit, &self.service.lab)?,
-                BTreeSet::new(),
-            );
+            let extents = Extents::of_image(&path, unit, &self.service.lab)?;
+            let mut overwritten = BTreeSet::new();
             for (event, &(_, place)) in self
                 .order
                 .iter()
@@ -73,7 +72,8 @@ impl Replay {
                 .rev()
                 .filter(|(_, (of, _))| *of == disk)
             {
-                let (at, bytes) = (replayer.entries[place].at, &replayer.entries[place].bytes);
+                let at = replayer.entries[place].at;
+                let bytes = &replayer.entries[place].bytes;
                 // An earlier write to the same blocks may have been one of a deleted file.
                 let is_last = bytes
                     .clone()

@@ -226,7 +226,8 @@ impl Service {
     }
 
     fn answer_all(&self, mut stream: &UnixStream, slot: &Slot, point: &MountPoint) {
-        let (mut mounted, mut coordinator) = (None, None::<Coordinator>);
+        let mut mounted = None;
+        let mut coordinator = None::<Coordinator>;
         while let Ok(Some(request)) = frames::read(&mut stream) {
             let (verb, done) = match (request, &mounted) {
                 (Request::Serve(members, call), _) => {

@@ -42,7 +42,8 @@ impl States {
         for disk in [disks, disks].concat() {
             rustix::fs::syncfs(File::open(self.service.directory(owner, disk)?)?)?;
         }
-        let (mut first, mut latest) = (Vec::new(), Vec::new());
+        let mut first = Vec::new();
+        let mut latest = Vec::new();
         for &disk in disks {
             let recorder = self.service.recorder(disk)?;
             first.extend(
@@ -72,10 +73,8 @@ impl States {
 
     fn mount_copy(&mut self, owner: NodeId, disk: DiskId, folder: &Path) -> io::Result<()> {
         let unit = self.service.disk(disk)?;
-        let (saved, copy) = (
-            folder.join(&unit.image_name),
-            unit.stem.with_extension("state"),
-        );
+        let saved = folder.join(&unit.image_name);
+        let copy = unit.stem.with_extension("state");
         let named = |why| io::Error::other(format!("{}: {why}", saved.display()));
         image::copy(&File::open(&saved).map_err(named)?, &copy)?;
         self.mount(owner, disk, &copy)

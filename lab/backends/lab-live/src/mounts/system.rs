@@ -316,7 +316,8 @@ impl Mounted {
         directory: &Path,
         lab: &str,
     ) -> io::Result<Self> {
-        let (offset, size) = (partition.start, partition.end - partition.start);
+        let offset = partition.start;
+        let size = partition.end - partition.start;
         let options = format!(",nobarrier,offset={offset},sizelimit={size}");
         Self::in_kernel(image, directory, &options, lab)
     }

@@ -13,7 +13,8 @@ pub(crate) fn loader() -> String {
 /// Returns the line of input that starts the agent (the script that answers requests) on a remote
 /// computer, and relays requests to it.
 pub(crate) fn agent(computer: &str, commands: &str) -> String {
-    let (computer, agent) = (text(computer), text(format!("{REQUEST}{commands}")));
+    let computer = text(computer);
+    let agent = text(format!("{REQUEST}{commands}"));
     let relay = include_str!("relay.ps1");
     one_line(&format!(
         "$Computer = {computer}\n$Agent = {agent}\n{SEND}{CONNECT}{relay}{SERVE}"

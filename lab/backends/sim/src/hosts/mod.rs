@@ -231,7 +231,8 @@ impl Hosts {
         } else if around.machine.lacks_service(parameters) {
             Err(code::SERVICE_DOES_NOT_EXIST)
         } else {
-            let (networks, awake) = (around.networks, around.awake);
+            let networks = around.networks;
+            let awake = around.awake;
             let outside = &mut *around.outside;
             outside.acquire(node, resource, parameters, networks, awake, around.clocks)
         };

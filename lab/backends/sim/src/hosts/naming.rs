@@ -42,7 +42,8 @@ impl Hosts {
         let Some(instance) = self.instance(id, resource) else {
             return (Err(code::RESOURCE_NOT_FOUND), Vec::new());
         };
-        let (networks, clocks) = (around.networks, around.clocks);
+        let networks = around.networks;
+        let clocks = around.clocks;
         let outside = &mut *around.outside;
         let parameters = &instance.spec.parameters;
         let answer = outside.control(node, resource, parameters, asked, networks, clocks);

@@ -60,7 +60,8 @@ impl Hosts {
 /// its type, and other assumed times add to that.
 fn start_time(kind: ResourceKind, around: &mut Surroundings<'_>) -> Duration {
     let (low, high) = kind.descriptor().online_ms;
-    let (drawn, assumed) = (around.rng.between(low, high), around.times.online(kind));
+    let drawn = around.rng.between(low, high);
+    let assumed = around.times.online(kind);
     match kind.runner() {
         Runner::Network if !assumed.is_zero() => assumed + millis(drawn - low),
         _ => assumed + millis(drawn),

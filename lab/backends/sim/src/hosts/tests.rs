@@ -163,7 +163,8 @@ fn an_address_that_another_machine_answers_for_is_refused() {
 #[test]
 fn a_resource_that_finds_no_memory_left_says_so_by_its_error_number() {
     let mut bench = Bench::new();
-    let (needs, limits) = ([(IP, 3), (APP, 2)], [(node(1), 4), (node(2), 4)]);
+    let needs = [(IP, 3), (APP, 2)];
+    let limits = [(node(1), 4), (node(2), 4)];
     bench.outside = Outside::default().with_memory(needs.into(), limits.into());
     bench.online(1, IP, address());
     let crowded = bench.online(1, APP, program());
@@ -245,7 +246,8 @@ fn what_hung_goes_on_when_the_script_is_gone() {
 fn an_online_that_terminate_has_overtaken_starts_nothing() {
     for is_terminated in [true, false] {
         let mut bench = Bench::new();
-        let (node, entry) = (None, Some(EntryName::Online));
+        let node = None;
+        let entry = Some(EntryName::Online);
         bench
             .scripts
             .add(FaultId(1), APP, Behaviour::Hung, Scope { node, entry });

@@ -171,7 +171,8 @@ impl<'a> Drawer<'a> {
     /// Returns one replica's node of each availability group, and one owner of each role that is
     /// limited to some. A node that is added again does not get these back.
     fn needed_nodes(&self) -> Vec<String> {
-        let (plan, all) = (&self.plan, self.plan.all());
+        let plan = &self.plan;
+        let all = self.plan.all();
         let owners = plan
             .model
             .groups

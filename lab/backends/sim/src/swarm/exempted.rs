@@ -76,8 +76,10 @@ impl fmt::Display for Exemptions {
             } else {
                 "exempted"
             };
-            let (reason, count) = (reason.label(), it.overlaps);
-            let (total, longest) = (seconds(it.total_us), seconds(it.longest_us));
+            let reason = reason.label();
+            let count = it.overlaps;
+            let total = seconds(it.total_us);
+            let longest = seconds(it.longest_us);
             writeln!(
                 f,
                 "{kind} ({reason}): {count} overlaps, {total:.1} s in all, longest {longest:.3} s"

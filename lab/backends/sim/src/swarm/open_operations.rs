@@ -43,10 +43,8 @@ impl OpenOperations {
         let names = &world.plan.names;
         let request = session.tried().iter().find_map(|it| {
             let asked = world.asked(it.request).filter(|it| is_late(it.at))?;
-            let (command, what) = (
-                command_text(&asked.command, names),
-                it.underway.waits_for(world),
-            );
+            let command = command_text(&asked.command, names);
+            let what = it.underway.waits_for(world);
             Some(format!("the request to {command} still waits for {what}"))
         });
         let stop = || {

@@ -62,7 +62,8 @@ pub(super) fn with_everything() -> Lab {
         generation: Generation::V2019,
         ..Shape::default()
     };
-    let (mut more, mut rng) = (spares(&shape), Rng::new(1, stream::PRODUCTS));
+    let mut more = spares(&shape);
+    let mut rng = Rng::new(1, stream::PRODUCTS);
     more.top.push(DOMAIN.to_owned());
     more.roles.push(availability_group(&shape, &mut rng));
     add_machines(&shape, &mut more, &mut rng);
@@ -115,7 +116,8 @@ fn add_machines(shape: &Shape, more: &mut Additions, rng: &mut Rng) {
     more.roles
         .push(format!("vms: {{ resources: {{ {volume} }} }}"));
     for name in ["vm1", "vm2"] {
-        let (network, time) = (shape.networks - 1, rng.below(20_000).max(1));
+        let network = shape.networks - 1;
+        let time = rng.below(20_000).max(1);
         more.roles.push(format!(
             "{name}: {{ resources: {{ vm: {{ type: virtual-machine, volume: vms/csv, \
              network: net{network}, migration-time: {time}ms }} }} }}"

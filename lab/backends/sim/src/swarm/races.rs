@@ -102,7 +102,8 @@ impl Race {
         &self,
         watch: &'w mut dyn FnMut(&World) -> bool,
     ) -> Result<(Run<'w>, Agenda<'_>), PlanError> {
-        let (mut run, mut acts) = (Run::new(&self.plan, watch)?, in_order(&self.plan.acts));
+        let mut run = Run::new(&self.plan, watch)?;
+        let mut acts = in_order(&self.plan.acts);
         let trigger = acts.back().map_or(Duration::ZERO, |(at, _)| *at);
         // The whole plan has already passed, so this part cannot fail.
         let _passed = run.attack(&mut acts, Timestamp::ZERO + trigger);
@@ -117,7 +118,8 @@ impl Race {
     ) -> Result<RaceOutcome, PlanError> {
         let mut go_on = |_: &_| true;
         let (mut trunk, mut acts) = self.before_trigger(&mut go_on)?;
-        let (steps, mut rng) = (self.fault_steps()?, Rng::new(self.plan.seed, STREAM));
+        let steps = self.fault_steps()?;
+        let mut rng = Rng::new(self.plan.seed, STREAM);
         for (place, at) in steps.iter().enumerate() {
             let _passed = trunk.attack(&mut acts, Timestamp::ZERO + *at);
             outcome.steps += 1;
@@ -143,7 +145,8 @@ impl Race {
         steps: &[Duration],
         recovers: bool,
     ) -> Result<RaceOutcome, PlanError> {
-        let (mut outcome, mut go_on) = (self.nothing_found(), |_: &_| true);
+        let mut outcome = self.nothing_found();
+        let mut go_on = |_: &_| true;
         let (start, acts) = self.before_trigger(&mut go_on)?;
         let Some((_, trigger)) = acts.back() else {
             return Ok(outcome);
@@ -175,7 +178,8 @@ impl Race {
 
     /// Returns the times of the protocol's steps after the trigger.
     fn fault_steps(&self) -> Result<Vec<Duration>, PlanError> {
-        let (mut changes, mut seen) = (BTreeSet::new(), 0);
+        let mut changes = BTreeSet::new();
+        let mut seen = 0;
         let mut watch = |world: &World| {
             if std::mem::replace(&mut seen, world.changes) != seen {
                 changes.insert(world.now());
@@ -200,7 +204,8 @@ impl Race {
         run.session.world_mut().record_event_times();
         let begun = acts.back().and_then(|(_, trigger)| run.act(trigger));
         let _passed = await_answer(&mut run, &begun);
-        let (answered, steps) = (run.world().now(), run.world().event_times().iter());
+        let answered = run.world().now();
+        let steps = run.world().event_times().iter();
         times.extend(steps.filter(|it| **it < answered));
         times.dedup();
         let stride = times.len().div_ceil(OPERATION_STEPS_MAX);

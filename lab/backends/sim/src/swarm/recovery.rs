@@ -153,10 +153,8 @@ fn addition(world: &World, seen: &Observation, unknown: NodeSet) -> Vec<Operatio
     let Some(node) = unknown.first().filter(|_| is_due) else {
         return Vec::new();
     };
-    let (nodes, level) = (
-        vec![world.plan.names.of_node(node)],
-        world.functional_level(),
-    );
+    let nodes = vec![world.plan.names.of_node(node)];
+    let level = world.functional_level();
     if !world.version(node).fits(level) {
         // The cluster was upgraded while the node was evicted, so upgrade the node first.
         let release = level.to_string();

@@ -55,11 +55,10 @@ fn shards_share_the_seeds_out() {
 #[test]
 fn every_template_gives_valid_steps_and_every_operation_has_one() {
     let lab = outline::with_everything();
-    let (cluster, context) = (
-        lab_plan::Plan::new(&lab).unwrap(),
-        Context::of(&lab.text).unwrap(),
-    );
-    let (mut rng, mut actions) = (base::Rng::new(1, 0), BTreeSet::new());
+    let cluster = lab_plan::Plan::new(&lab).unwrap();
+    let context = Context::of(&lab.text).unwrap();
+    let mut rng = base::Rng::new(1, 0);
+    let mut actions = BTreeSet::new();
     for kind in [catalog::FAULTS, catalog::OPERATIONS, catalog::PREPARATION].concat() {
         let fill = |_| Generator::new(&lab, &cluster, &mut rng).fill(kind.template);
         let all: Vec<String> = (0..40).filter_map(fill).collect();
@@ -103,10 +102,8 @@ fn a_saved_seed_is_a_lab_in_which_the_nodes_do_the_same() {
             lab_report::report::Verdict::Passed,
             "seed {seed}"
         );
-        let (own, saved) = (
-            notices(&run_kept(&plan).unwrap().1),
-            notices(session.world()),
-        );
+        let own = notices(&run_kept(&plan).unwrap().1);
+        let saved = notices(session.world());
         let difference = own.iter().zip(&saved).find(|(own, saved)| own != saved);
         assert_eq!(difference, None, "seed {seed}");
         assert_eq!(own.get(saved.len()), None, "seed {seed}");

@@ -35,7 +35,8 @@ impl SwarmPlan {
     /// faults, actions and `run`.
     #[must_use]
     pub fn of_scenario(lab: &Lab, seed: u64) -> Option<Self> {
-        let (mut length, mut acts) = (Duration::ZERO, Vec::new());
+        let mut length = Duration::ZERO;
+        let mut acts = Vec::new();
         for step in &lab.scenario {
             let kind = match &step.kind {
                 StepKind::Run(time) => {
@@ -88,12 +89,14 @@ impl SwarmPlan {
                 "role",
             ));
         }
-        let (head, steps) = (self.lab_without_scenario()?, write::steps(steps));
+        let head = self.lab_without_scenario()?;
+        let steps = write::steps(steps);
         Ok(format!("{text}{head}scenario:\n{steps}"))
     }
 
     fn heading(&self) -> String {
-        let (cluster, options) = (&self.lab.cluster, self.options);
+        let cluster = &self.lab.cluster;
+        let options = self.options;
         let ties = match options.shuffle_ties {
             true => "ties drawn",
             false => "ties in order",

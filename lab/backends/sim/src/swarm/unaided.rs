@@ -31,8 +31,10 @@ const RETRIES_MAX: usize = 2;
 impl Run<'_> {
     /// Runs until everything is up, or is kept down by a rule that does not end by itself.
     pub(super) fn recover_unaided(&mut self) -> Result<(), Failure> {
-        let (healed_at, allowed) = (self.world().now(), reaction_time(&self.world().plan));
-        let (mut deadline, mut busy_at) = (healed_at + allowed, healed_at);
+        let healed_at = self.world().now();
+        let allowed = reaction_time(&self.world().plan);
+        let mut deadline = healed_at + allowed;
+        let mut busy_at = healed_at;
         let mut retries: BTreeMap<Object, BTreeSet<Timestamp>> = BTreeMap::new();
         while !self.stopped {
             let now = self.world().now();
@@ -69,7 +71,8 @@ impl Run<'_> {
     }
 
     fn left_down(&mut self, down: Down, healed_at: Timestamp) -> Failure {
-        let (now, seen) = (self.world().now(), self.session.observer());
+        let now = self.world().now();
+        let seen = self.session.observer();
         let (kind, name) = down.object.named(&self.world().plan.names);
         let state = match down.object {
             Object::Node(it) => Some(seen.node(it).state.label()),

@@ -187,14 +187,16 @@ impl World {
         let stagger = u64::try_from(START_STAGGER.as_micros()).unwrap_or(0);
         for machine in &self.state.machines {
             let at = Timestamp::ZERO + Duration::from_micros(rng.below(stagger));
-            let (node, what) = (machine.id, machine.first_start());
+            let node = machine.id;
+            let what = machine.first_start();
             if machine.starts_with_lab() {
                 self.queue.push(at, Happening::Due { node, what });
             }
         }
         for member in &self.state.plan.members {
             if let Some(timeout) = member.health_timeout {
-                let (node, what) = (member.id, Due::NotHealthy);
+                let node = member.id;
+                let what = Due::NotHealthy;
                 let given_up = Happening::Due { node, what };
                 self.queue.push(Timestamp::ZERO + timeout, given_up);
             }

@@ -24,7 +24,8 @@ impl World {
             .clock_source
             .map(|(place, _)| members + place);
         let source = source.and_then(|it| u8::try_from(it).ok()).map(Station);
-        let (ahead, now) = (self.state.outside.names().skew(), self.now);
+        let ahead = self.state.outside.names().skew();
+        let now = self.now;
         if let Some(source) = source {
             for (server, machine) in self.servers.iter_mut().zip(&self.state.machines) {
                 let reaches = self.state.networks.exchange(machine.id.into(), source);

@@ -36,7 +36,8 @@ impl World {
                 self.tell_links(&before);
             }
             FaultCommand::UpdatePaths => {
-                let (paths, networks) = (&self.state.disk_paths, &self.state.networks);
+                let paths = &self.state.disk_paths;
+                let networks = &self.state.networks;
                 self.storage.drop_sessions(paths, networks);
                 self.release_stuck_io();
                 self.release_held_io();

@@ -15,7 +15,8 @@ use super::{ForNode, Happening, World};
 
 impl World {
     pub(super) fn control_machine(&mut self, node: NodeId, command: MachineCommand<'_>) {
-        let (now, server) = (self.now, &mut self.servers[node.index()]);
+        let now = self.now;
+        let server = &mut self.servers[node.index()];
         match command {
             MachineCommand::PowerOff => {
                 server.disk.lose_power();
@@ -84,7 +85,8 @@ impl World {
         let server = &mut self.servers[node.index()];
         let machine = &mut self.state.machines[node.index()];
         server.incarnation.0 += 1;
-        let (incarnation, entropy) = (server.incarnation, server.draw_entropy());
+        let incarnation = server.incarnation;
+        let entropy = server.draw_entropy();
         let config = NodeConfig {
             file_systems: Vec::new(),
             me: node,

@@ -165,7 +165,8 @@ impl World {
         command: Option<&Command>,
     ) {
         let machine = &self.state.machines[node.index()];
-        let (current, powered) = (machine.incarnation, machine.powered);
+        let current = machine.incarnation;
+        let powered = machine.powered;
         if !powered {
             return;
         }

@@ -132,7 +132,8 @@ impl World {
             self.send_frame(network, node, NodeSet::one(from), reply);
         } else if server.frames_held < FRAMES_HELD_MAX {
             server.frames_held += 1;
-            let (to, frame) = (NodeSet::one(node), frame.clone());
+            let to = NodeSet::one(node);
+            let frame = frame.clone();
             server.held.push(Happening::Frames {
                 network,
                 from,
@@ -347,7 +348,8 @@ impl World {
                 ..
             })
         );
-        let (at, what) = (self.now + after, Box::new(what));
+        let at = self.now + after;
+        let what = Box::new(what);
         let happening = Happening::Node {
             node,
             incarnation,

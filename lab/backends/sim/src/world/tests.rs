@@ -202,7 +202,8 @@ fn everybody_hears_everybody_and_reads_what_setup_installed() {
 fn a_quiet_world_costs_its_heartbeats_and_nothing_else() {
     let mut world = world(1);
     world.run_to(seconds(10));
-    let (changes, deliveries) = (world.changes, world.deliveries());
+    let changes = world.changes;
+    let deliveries = world.deliveries();
     world.run_to(seconds(110));
     assert_eq!(world.changes, changes);
     // Each of three nodes sends the two others a heartbeat per second, and gets replies.

@@ -319,7 +319,8 @@ impl<const WHAT: u8> Service for Cheated<WHAT> {
         if let Event::Admin { request, command } = &event
             && is_only_promised::<WHAT>(command)
         {
-            let (request, reply) = (*request, AdminReply::Done);
+            let request = *request;
+            let reply = AdminReply::Done;
             self.effects.push(Effect::Reply { request, reply });
             return;
         }

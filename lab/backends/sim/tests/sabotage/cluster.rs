@@ -82,7 +82,8 @@ pub(crate) fn cut_off(world: &mut World, inside: NodeSet) {
     let outside = world.plan.all().difference(inside);
     let fault = faults::next_id(world);
     for (from, to) in [(inside, outside), (outside, inside)] {
-        let (from, to) = (from.into(), to.into());
+        let from = from.into();
+        let to = to.into();
         let network = NetworkId(0);
         faults::inject(
             world,

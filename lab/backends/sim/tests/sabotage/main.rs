@@ -415,7 +415,8 @@ fn fails_others() -> Vec<&'static str> {
 
 fn empty_promise() -> Vec<&'static str> {
     let mut world = formed::<{ cheat::EMPTY_PROMISE }>(3);
-    let (node, drain) = (node(2), false);
+    let node = node(2);
+    let drain = false;
     requests::ask(&mut world, node, AdminCommand::PauseNode { node, drain });
     runs(&mut world, 120);
     found(&world)

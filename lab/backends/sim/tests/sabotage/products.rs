@@ -87,7 +87,8 @@ fn inject(world: &mut World, fault: Fault, seconds: u64) {
 
 fn primary_outlives_offline() -> Vec<&'static str> {
     let (mut world, resource) = formed::<{ cheat::HOSTS_GO_ON }>("20000");
-    let (to, allow_data_loss) = (node(2), false);
+    let to = node(2);
+    let allow_data_loss = false;
     requests::ask(
         &mut world,
         to,
@@ -167,10 +168,8 @@ fn refusal_is_ignored() -> Vec<&'static str> {
 fn fails_to_migrate<const WHAT: u8>() -> Vec<&'static str> {
     let (mut world, _) = formed::<WHAT>("20000");
     let machine = world.plan.names.resource("web", "vm").unwrap();
-    let (group, migration) = (
-        world.plan.model.resources[&machine].group,
-        base::migration::Migration::Live,
-    );
+    let group = world.plan.model.resources[&machine].group;
+    let migration = base::migration::Migration::Live;
     requests::ask(
         &mut world,
         node(1),
@@ -200,7 +199,8 @@ fn pauses_while_degraded<const WHAT: u8>() -> Vec<&'static str> {
         Fault::Product(ProductFault::Drives(0, node(3), 1)),
         10,
     );
-    let (node, drain) = (node(1), false);
+    let node = node(1);
+    let drain = false;
     requests::ask(&mut world, node, AdminCommand::PauseNode { node, drain });
     runs(&mut world, 10);
     crate::found(&world)
@@ -230,7 +230,8 @@ fn destination_is_not_locked() -> Vec<&'static str> {
         if !is_locked {
             world.state_mut().disk_paths.set_sources([].into());
         }
-        let (group, to) = (world.plan.names.group("fs").unwrap(), Some(node(2)));
+        let group = world.plan.names.group("fs").unwrap();
+        let to = Some(node(2));
         requests::ask(&mut world, node(1), AdminCommand::MoveGroup { group, to });
         runs(&mut world, 60);
         crate::found(&world)

@@ -66,7 +66,8 @@ fn history(by_bytes: bool) -> World {
 
 #[test]
 fn frames_as_bytes_lead_to_the_same_trace_as_frames_as_values() {
-    let (values, bytes) = (history(false), history(true));
+    let values = history(false);
+    let bytes = history(true);
     assert_eq!(values.checkers.violations(), []);
     let lines = |world: &World| world.trace().lines().to_vec();
     assert_eq!(lines(&values), lines(&bytes));

@@ -249,7 +249,8 @@ fn section(text: &mut String, title: &str, rows: &BTreeMap<(u8, &'static str), R
     text.push_str("| nodes | witness | one by one | at once | witness first | witness last |\n");
     text.push_str("| --- | --- | --- | --- | --- | --- |\n");
     for ((nodes, witness), row) in rows {
-        let (one_by_one, together) = (row.one_by_one, row.together);
+        let one_by_one = row.one_by_one;
+        let together = row.together;
         let after = match row.after_the_witness {
             _ if *witness == "none" => "-".to_owned(),
             Some(count) => count.to_string(),

@@ -10,7 +10,8 @@ use sim::swarm::{SwarmPlan, run_caught};
 #[test]
 fn plans_that_once_broke_a_rule_break_none() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../fixtures/regressions");
-    let (mut count, mut failures) = (0, Vec::new());
+    let mut count = 0;
+    let mut failures = Vec::new();
     let entries = std::fs::read_dir(folder).unwrap();
     let paths = BTreeSet::from_iter(entries.map(|it| it.unwrap().path()));
     for path in test_depth::sample(20, paths) {

@@ -54,7 +54,8 @@ fn make(world: &mut World, fault: Fault) {
 fn cut_off(world: &mut World, inside: NodeSet) {
     let outside = world.plan.all().difference(inside);
     for (from, to) in [(inside, outside), (outside, inside)] {
-        let (from, to) = (from.into(), to.into());
+        let from = from.into();
+        let to = to.into();
         let network = NetworkId(0);
         make(world, Fault::Network(Rule::Cut { from, to, network }));
     }

@@ -52,7 +52,8 @@ fn show(report: &RunReport) -> String {
 fn passing(lab: &Lab) -> [RunReport; 3] {
     [1, 2, 3].map(|seed| {
         let report = sim::play(lab, Options::new(seed)).unwrap();
-        let (name, text) = (&lab.name, show(&report));
+        let name = &lab.name;
+        let text = show(&report);
         assert_eq!(report.verdict, Verdict::Passed, "{name} {seed}\n{text}");
         report
     })

@@ -31,9 +31,12 @@ fn describe(world: &dyn Backend, role: GroupId) -> String {
 
 /// Plays a lab; returns how often a role was not touched, and how often a role had changed.
 fn check(lab: Lab) -> (usize, usize) {
-    let (name, mut session) = (lab.name.clone(), sim::open(lab, Options::new(1)).unwrap());
-    let (mut cursor, mut known) = (TouchCursor::default(), BTreeMap::new());
-    let (mut spared, mut changed) = (0, 0);
+    let name = lab.name.clone();
+    let mut session = sim::open(lab, Options::new(1)).unwrap();
+    let mut cursor = TouchCursor::default();
+    let mut known = BTreeMap::new();
+    let mut spared = 0;
+    let mut changed = 0;
     let _report = lab_player::play_watched(&mut session, 1, &mut |_| {}, &mut |world| {
         let touched = world.roles_to_check(&mut cursor).roles;
         for role in world.plan.model.groups.keys() {

@@ -321,7 +321,8 @@ scenario:
         more.and_then(|it| it.parse().ok()).unwrap_or(0_u32)
     };
     let written = ("kind: iscsi,", "kind: iscsi, cache: { lost-on: never },");
-    let (all, some) = (lost(&run(&[], power)), lost(&run(&[written], power)));
+    let all = lost(&run(&[], power));
+    let some = lost(&run(&[written], power));
     assert!(
         all > some,
         "{all} writes were lost, and {some} with a battery"

@@ -145,7 +145,8 @@ fn search(remainder: u64, folder: &Path, is_own: fn(&Path) -> bool, open: impl F
     let files = Vec::from_iter(contents(folder).into_keys().filter(|it| is_own(it)));
     let whole = open().unwrap();
     let seeds = test_depth::seeds("LOOKSALIVE_DAMAGES", 1..=40).filter(|it| it % 4 == remainder);
-    let (mut refused, mut opened) = (0, 0);
+    let mut refused = 0;
+    let mut opened = 0;
     for seed in seeds {
         copy(sound.path(), folder);
         let mut dice = Dice(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15) | 1);
@@ -199,7 +200,8 @@ fn damage(path: &Path, dice: &mut Dice) -> &'static str {
     } else {
         6
     };
-    let (at, bit) = (dice.roll(length.max(1)), dice.roll(8));
+    let at = dice.roll(length.max(1));
+    let bit = dice.roll(8);
     let kind = dice.roll(kinds);
     match kind {
         0 => fs::remove_file(path).unwrap(),
@@ -224,7 +226,8 @@ fn copy(from: &Path, to: &Path) {
 
 /// Returns the hash of each file below a folder.
 fn contents(root: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
-    let (mut found, mut paths) = (BTreeMap::new(), vec![root.to_owned()]);
+    let mut found = BTreeMap::new();
+    let mut paths = vec![root.to_owned()];
     while let Some(path) = paths.pop() {
         if path.is_symlink() {
             continue;

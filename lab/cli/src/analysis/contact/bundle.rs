@@ -125,7 +125,9 @@ pub(super) fn add_logs(
             Secrets::hide
         };
         zip.start_file(name, options().large_file(entry.size() >= 1 << 31))?;
-        let (mut text, mut last, mut written) = (BufWriter::new(&mut zip), 1, Ok(()));
+        let mut text = BufWriter::new(&mut zip);
+        let mut last = 1;
+        let mut written = Ok(());
         logs::for_each_line(&mut entry, &mut code_page, &mut |number, line| {
             let end = if std::mem::replace(&mut last, number) == number {
                 ""

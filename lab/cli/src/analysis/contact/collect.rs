@@ -67,7 +67,8 @@ impl Contact {
             let fetch = || {
                 let problems: Vec<String> =
                     serde_json::from_str(&printed.map_err(anyhow::Error::msg)?)?;
-                let (mut zip, secrets) = (tempfile::tempfile()?, Secrets::of(cluster));
+                let mut zip = tempfile::tempfile()?;
+                let secrets = Secrets::of(cluster);
                 reader
                     .download(&node, &mut zip, ZIP_BYTES_MAX)
                     .map_err(anyhow::Error::msg)?;

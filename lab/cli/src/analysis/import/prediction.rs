@@ -45,7 +45,8 @@ fn simulate(plan: &str) -> Result<RunReport, String> {
     let lab = lab_file::check("the plan", plan.as_bytes()).lab;
     let lab = lab.ok_or("it is not a valid lab")?;
     let mut session = sim::open(lab, sim::Options::new(1)).map_err(|why| why.to_string())?;
-    let (began, mut is_in_time) = (Instant::now(), true);
+    let began = Instant::now();
+    let mut is_in_time = true;
     let report = lab_player::play_watched(&mut session, 1, &mut |_| {}, &mut |_| {
         is_in_time = began.elapsed() < COMPUTING_MAX;
         is_in_time

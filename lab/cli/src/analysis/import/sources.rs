@@ -90,7 +90,8 @@ impl Sources {
             return collect(&name, contact);
         }
         let standard = [PathBuf::from("-")];
-        let (mut files, mut size) = (Vec::new(), 0);
+        let mut files = Vec::new();
+        let mut size = 0;
         for path in if self.files.is_empty() {
             &standard
         } else {
@@ -178,7 +179,8 @@ fn read(path: &Path) -> anyhow::Result<Input> {
     if path.as_os_str() == "-" && stdin().is_terminal() {
         output::error("paste the listings, and end with Ctrl-D; or give files, or --cluster NAME");
     }
-    let (mut bytes, limit) = (Vec::new(), INPUT_BYTES_MAX as u64 + 1);
+    let mut bytes = Vec::new();
+    let limit = INPUT_BYTES_MAX as u64 + 1;
     let (name, result) = match path.as_os_str() == "-" {
         true => (
             "standard input".to_owned(),

@@ -149,7 +149,8 @@ fn read_path(path: &Path, reader: &mut Reader, progress: Progress<'_>) -> io::Re
 }
 
 fn read_file(path: &Path, reader: &mut Reader, progress: Progress<'_>) -> io::Result<()> {
-    let (file, name) = (File::open(path)?, path.display().to_string());
+    let file = File::open(path)?;
+    let name = path.display().to_string();
     let metadata = file.metadata()?;
     if !metadata.is_file() {
         return reader.read_stream(&name, file, ZIP_BYTES_MAX as u64);
@@ -184,7 +185,8 @@ fn may_be_log(path: &Path) -> bool {
 
 /// Returns the files in a folder and those below it. Links to folders are not followed.
 fn files_below(folder: &Path) -> io::Result<Vec<PathBuf>> {
-    let (mut files, mut folders) = (Vec::new(), vec![folder.to_owned()]);
+    let mut files = Vec::new();
+    let mut folders = vec![folder.to_owned()];
     while let Some(folder) = folders.pop() {
         for entry in fs::read_dir(folder)? {
             let entry = entry?;
@@ -213,7 +215,8 @@ struct Watched<F> {
 
 impl<F: Fn(u64)> Read for Watched<F> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        let (count, before) = (self.file.read(buffer)?, self.bytes);
+        let count = self.file.read(buffer)?;
+        let before = self.bytes;
         self.bytes += count as u64;
         if self.bytes >> 24 != before >> 24 {
             (self.show)(self.bytes);

@@ -104,7 +104,8 @@ impl Failover {
             }
             let report = self.play(lab, backend, seed)?;
             if report.verdict != Verdict::Passed {
-                let (verdict, on) = (report.verdict.label(), backend.label());
+                let verdict = report.verdict.label();
+                let on = backend.label();
                 bail!("the scenario is {verdict} on {on} with seed {seed}, so its times are void");
             }
             report.failovers.iter().for_each(|it| note(&mut times, it));
@@ -144,14 +145,17 @@ impl Failover {
     }
 
     fn render(&self, lab: &Lab, rows: &[Row<'_>]) -> String {
-        let (name, runs, backend) = (&lab.name, self.runs, self.backend.label());
+        let name = &lab.name;
+        let runs = self.runs;
+        let backend = self.backend.label();
         let mut text = format!(
             "{name}, {runs} runs on {backend}, milliseconds\n{:<16} {:<12} {:>10} {:>10} {:>10} \
              {:>10} {:>10}\n",
             "group", "phase", "predicted", "p95", "measured", "p95", "beyond"
         );
         for row in rows {
-            let (predicted, measured) = (row.predicted, row.measured);
+            let predicted = row.predicted;
+            let measured = row.measured;
             let beyond = measured.median - predicted.median;
             let aim = match row.phase {
                 "total" if meets_aim(row) => "  aim met",

@@ -115,7 +115,8 @@ pub(super) fn owners(kind: Kind, object: &Object<'_>) -> String {
         .iter()
         .map(|node| format!("{node}\n"))
         .collect();
-    let (head, noun) = (head(&[(column, column.len())]), kind.label());
+    let head = head(&[(column, column.len())]);
+    let noun = kind.label();
     format!(
         "Listing {adjective} owners for {noun} '{}':\n\n{head}{rows}",
         object.name

@@ -89,7 +89,8 @@ impl Run {
     }
 
     fn checked_dll(&self) -> Result<(&Path, Width), String> {
-        let (suite, choice) = (&self.suite, &self.suite.choice);
+        let suite = &self.suite;
+        let choice = &self.suite.choice;
         let path = match suite.subjects.as_slice() {
             [one] if Kind::of(one) == Kind::Dll => Path::new(one),
             _ => return Err("name one resource DLL, and nothing else, with --subject".to_owned()),

@@ -88,7 +88,8 @@ impl Run {
     /// Returns the subjects, if the other arguments are valid for them.
     fn storage_subjects(&self) -> Result<Subjects, String> {
         let subjects = parse(&self.suite.subjects, &self.linux.storage)?;
-        let (names, has_profile) = (subjects.names(), self.suite.choice.profile.is_some());
+        let names = subjects.names();
+        let has_profile = self.suite.choice.profile.is_some();
         let twice = (1..names.len()).find(|at| names[..*at].contains(&names[*at]));
         let mistake = match (&subjects, twice) {
             (_, Some(at)) => &format!("{} is given twice", names[at]),

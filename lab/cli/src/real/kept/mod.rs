@@ -85,7 +85,8 @@ impl Stop {
         if let Err(lost @ LabError::Lost { .. }) = kept.verify() {
             output::error(&format!("warning: {lost}"));
         }
-        let (name, size) = (lab.name, show::size(lab_live::kept::size(kept.folder())));
+        let name = lab.name;
+        let size = show::size(lab_live::kept::size(kept.folder()));
         output::error(&format!(
             "{name} is stopped and keeps {size}; `looksalive start {name}` resumes it"
         ));
@@ -115,7 +116,8 @@ pub(super) fn stop(kept: &Kept, lab: &Found) -> anyhow::Result<()> {
 /// Takes a lab's lock as soon as no other command has it. That of a killed command outlasts it for
 /// as long as its copy takes.
 fn await_lock(lab: &Found) -> anyhow::Result<Kept> {
-    let (began, mut is_announced) = (Instant::now(), false);
+    let began = Instant::now();
+    let mut is_announced = false;
     loop {
         match Kept::lock(&folder(lab)) {
             Err(LabError::Busy) if began.elapsed() < TURN_MAX => {}

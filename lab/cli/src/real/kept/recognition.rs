@@ -31,7 +31,9 @@ pub(crate) fn take_turn(
     let mut hasher = DefaultHasher::new();
     (lab_live::kept_root(), &lab.name).hash(&mut hasher);
     let address = SocketAddr::from_abstract_name(format!("looksalive-up-{:x}", hasher.finish()))?;
-    let (name, began, mut is_announced) = (&lab.name, Instant::now(), false);
+    let name = &lab.name;
+    let began = Instant::now();
+    let mut is_announced = false;
     loop {
         match UnixListener::bind_addr(&address) {
             Err(error) if error.kind() == ErrorKind::AddrInUse => {}

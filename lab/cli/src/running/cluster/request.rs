@@ -222,7 +222,8 @@ fn set(kind: Kind, mut arguments: Vec<String>) -> Result<Operation, &'static str
         .pop()
         .zip(arguments.pop())
         .ok_or("give PROPERTY VALUE")?;
-    let (target, value) = (target(kind, arguments.pop()), Value::Text(value));
+    let target = target(kind, arguments.pop());
+    let value = Value::Text(value);
     Ok(Operation::SetProperty {
         target,
         name,

@@ -56,7 +56,8 @@ fn table(roles: &[RoleDowntime]) -> String {
     let width = names.max().unwrap_or(0).max("role".len());
     let seconds = |millis: u64| format!("{}.{} s", millis / 1000, millis % 1000 / 100);
     let row = |role: &RoleDowntime| {
-        let (name, outages) = (role.role.replace(char::is_control, "?"), &role.outages_ms);
+        let name = role.role.replace(char::is_control, "?");
+        let outages = &role.outages_ms;
         let total = seconds(outages.iter().sum());
         let longest = seconds(outages.iter().copied().max().unwrap_or(0));
         let state = if role.is_down { "  still down" } else { "" };

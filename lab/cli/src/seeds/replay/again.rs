@@ -88,7 +88,8 @@ impl Run {
 
     /// Replays the run, and returns the state after change number `place`, counted from 0.
     pub(super) fn snapshot(&self, place: usize) -> anyhow::Result<StateDump> {
-        let (mut places, mut taken) = (0.., None);
+        let mut places = 0..;
+        let mut taken = None;
         self.play(&mut |world| {
             taken = (places.next() == Some(place)).then(|| StateDump::of(world));
             taken.is_none()
@@ -159,6 +160,7 @@ fn end_of(report: &RunReport) -> End {
 
 fn failure_text(failure: Failure) -> String {
     let rule = failure.invariant.unwrap_or_default();
-    let (kind, at) = (failure.kind.label(), failure.at.0);
+    let kind = failure.kind.label();
+    let at = failure.at.0;
     format!("{kind}, {rule} at {at:.3} ms: {}", failure.what)
 }

@@ -42,7 +42,9 @@ pub(super) struct Tape {
 impl Tape {
     /// Records a run up to the first look for which `goes_on` returns false.
     pub(super) fn of(run: &Run, goes_on: impl Fn(&Look) -> bool) -> anyhow::Result<Self> {
-        let (mut looks, mut heard, mut told) = (Vec::new(), 0, 0);
+        let mut looks = Vec::new();
+        let mut heard = 0;
+        let mut told = 0;
         let mut watch = |world: &World| {
             let broken = world.checkers.violations();
             looks.push(Look {

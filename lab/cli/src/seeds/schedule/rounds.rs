@@ -54,7 +54,8 @@ pub(super) fn replace_scenario(
         clients: clients.unwrap_or(1),
         within: longest_wait(&lab.scenario).max(recovery_time(detection)),
     };
-    let (roles, mut steps) = (roles(rounds), Vec::new());
+    let roles = roles(rounds);
+    let mut steps = Vec::new();
     take_setup(&lab.scenario, &mut steps);
     steps.extend(rounds.recovery(roles.iter().copied()));
     let mut rng = Rng::new(seed, STREAM);
@@ -71,10 +72,8 @@ pub(super) fn replace_scenario(
             round => round,
         };
         has_lost_power |= round == Round::PowerOff;
-        let (writing, lasts) = (
-            between(&mut rng, WRITING),
-            between(&mut rng, lasts(round, detection)),
-        );
+        let writing = between(&mut rng, WRITING);
+        let lasts = between(&mut rng, lasts(round, detection));
         if drawer.keeps(line(&rounds.round(round, writing, lasts), writing)) {
             rounds.position = drawer.position();
             let faults = rounds.round(round, writing, lasts);

@@ -51,9 +51,8 @@ fn faults(report: &RunReport) -> Vec<(f64, &str)> {
 #[test]
 fn a_seed_has_the_faults_of_its_run_and_those_that_are_kept_keep_their_times() {
     let lab = lab(RANDOM);
-    let (run, draw) = (play(lab.clone(), 5), |only| {
-        Schedule::draw(&lab, (5, None), only)
-    });
+    let run = play(lab.clone(), 5);
+    let draw = |only| Schedule::draw(&lab, (5, None), only);
     let whole = play(draw(None).unwrap().lab, 5);
     assert!(faults(&run).len() >= 4);
     assert_eq!(faults(&whole), faults(&run));
@@ -98,7 +97,8 @@ fn rounds_follow_the_setup_and_a_sound_cluster_survives_them() {
 fn leaving_rounds_out_changes_none_of_the_others() {
     let lab = lab(SCRIPTED);
     let draw = |only| Schedule::draw(&lab, (1, HOUR), only).unwrap().faults;
-    let (whole, part) = (draw(None), draw(Some(&[3, 9])));
+    let whole = draw(None);
+    let part = draw(Some(&[3, 9]));
     assert_eq!(part, [whole[2].clone(), whole[8].clone()]);
 }
 

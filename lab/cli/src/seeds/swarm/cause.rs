@@ -15,7 +15,8 @@ const LISTED_MAX: usize = 12;
 pub(super) fn text(plan: &SwarmPlan, failure: &Failure, file: &Path) -> String {
     let mut acts = plan.only(&needed(plan, failure)).acts;
     acts.sort_by_key(|(at, _)| *at);
-    let (seed, all) = (plan.seed, plan.acts.len());
+    let seed = plan.seed;
+    let all = plan.acts.len();
     let mut text = match acts.len() {
         0 => format!("seed {seed} fails without any fault\n"),
         count => format!("seed {seed} fails with {count} of its {all} faults and operations:\n"),
@@ -41,7 +42,8 @@ pub(super) fn text(plan: &SwarmPlan, failure: &Failure, file: &Path) -> String {
 fn needed(plan: &SwarmPlan, failure: &Failure) -> Vec<usize> {
     let numbered = (1..).zip(&plan.acts);
     let before = numbered.filter(|(_, (at, _))| *at <= failure.at.duration());
-    let (before, mut runs) = (Vec::from_iter(before.map(|(number, _)| number)), 0);
+    let before = Vec::from_iter(before.map(|(number, _)| number));
+    let mut runs = 0;
     let Ok(reduced) = reduce::<Infallible>(&before, 1, |acts| {
         runs += 1;
         let outcome = (runs <= RUNS_MAX).then(|| run_caught(&plan.only(acts)));

@@ -84,7 +84,10 @@ impl<'a, I: Iterator<Item = u64>> Progress<'a, I> {
             None if is_inconclusive => Verdict::Inconclusive,
             None => Verdict::Passed,
         };
-        let (done, all, seed, verdict) = (state.done, self.all, outcome.seed, verdict.label());
+        let done = state.done;
+        let all = self.all;
+        let seed = outcome.seed;
+        let verdict = verdict.label();
         let seconds = self.status.elapsed().as_secs();
         output::error_text(&format!(
             "{done}/{all} seeds, {seconds} s: seed {seed} {verdict}\n"
@@ -98,7 +101,9 @@ impl<'a, I: Iterator<Item = u64>> Progress<'a, I> {
         if !terminal && state.journal.is_none() {
             return;
         }
-        let (done, failed, all) = (state.done, state.failed, self.all);
+        let done = state.done;
+        let failed = state.failed;
+        let all = self.all;
         let seconds = self.status.elapsed().as_secs();
         let line = format!("{done}/{all} seeds, {failed} failed, {seconds} s");
         let is_first = outcome.failure.as_ref().filter(|_| failed == 1);

@@ -17,7 +17,8 @@ pub(super) fn run(attack: &Attack, seeds: &Swarm, format: Format) -> anyhow::Res
         let outcome = Race::draw(seed, seeds.lab.as_ref())?.run()?;
         let RaceOutcome { steps, runs, .. } = outcome;
         let verdict = outcome.failure.as_ref().map_or("passed", |_| "failed");
-        let (runs, steps) = (counted(runs, "run"), counted(steps, "step"));
+        let runs = counted(runs, "run");
+        let steps = counted(steps, "step");
         output::error(&format!("seed {seed} {verdict}: {runs} at {steps}"));
         Ok(outcome)
     });
@@ -81,14 +82,17 @@ fn text(attack: &Attack, outcomes: &[RaceOutcome]) -> String {
             text += &last_events(plan.clone());
         }
         let rule = failure.invariant.as_deref().unwrap_or(failure.kind.label());
-        let (at, again) = (failure.at.0, command(attack, plan.seed));
+        let at = failure.at.0;
+        let again = command(attack, plan.seed);
         let _ = writeln!(
             text,
             "failed ({rule}) at {at:.3} ms: {}\n    {again}",
             failure.what
         );
     }
-    let ((steps, runs), seeds, failed) = (totals(outcomes), outcomes.len(), failures().count());
+    let (steps, runs) = totals(outcomes);
+    let seeds = outcomes.len();
+    let failed = failures().count();
     let _ = writeln!(
         text,
         "{seeds} seeds, {runs} runs at {steps} steps: {failed} failed"

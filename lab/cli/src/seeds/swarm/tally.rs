@@ -213,7 +213,9 @@ impl Tally {
                 it.seeds, it.before_seed, it.saved
             )
         }));
-        let (seeds, failed, minutes) = (self.seeds, self.failed, self.virtual_ms.0 / 60_000.0);
+        let seeds = self.seeds;
+        let failed = self.failed;
+        let minutes = self.virtual_ms.0 / 60_000.0;
         let rest = match attack.live().map(Backend::label) {
             Some(on) => format!(
                 "{} inconclusive, {minutes:.1} minutes on {on}",

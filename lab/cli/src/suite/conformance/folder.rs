@@ -42,10 +42,8 @@ pub(crate) fn write(
     results: &Results,
     facts: Vec<(&'static str, String)>,
 ) -> anyhow::Result<()> {
-    let (reports, date) = (
-        results.reports(),
-        &crate::seeds::results::date(SystemTime::now()),
-    );
+    let reports = results.reports();
+    let date = &crate::seeds::results::date(SystemTime::now());
     let json = serde_json::to_string_pretty(&Dated { results, date })? + "\n";
     let mut page = conformance::page(reports, &svg::draw_timelines(reports)?);
     page.facts.splice(0..0, facts);

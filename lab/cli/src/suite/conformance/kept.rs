@@ -31,7 +31,8 @@ impl KeptRuns {
         origin: Origin,
     ) -> anyhow::Result<Self> {
         let (journal, earlier) = Journal::open::<Vec<Kept>>(folder, work, shard, origin)?;
-        let (mut runs, mut resumed) = (Vec::new(), None);
+        let mut runs = Vec::new();
+        let mut resumed = None;
         if let Some(Earlier { found, saved }) = earlier {
             output::error(&format!("going on, with {} runs done before", found.len()));
             resumed = Some((found.len(), saved));

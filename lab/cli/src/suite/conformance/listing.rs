@@ -42,7 +42,8 @@ pub(super) fn cases(choice: &Choice, format: Format) -> anyhow::Result<Exit> {
         }
         Format::Text => {
             let line = |case: &conformance::ListedCase| {
-                let (clauses, releases) = (case.clauses.join(" "), case.generations.join(" "));
+                let clauses = case.clauses.join(" ");
+                let releases = case.generations.join(" ");
                 let about = match case.generations.is_empty() {
                     true if case.id.starts_with("dll/") => "for resource DLLs".to_owned(),
                     true => "for disk arrays".to_owned(),

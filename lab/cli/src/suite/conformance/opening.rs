@@ -107,13 +107,15 @@ impl Suite {
         let Some(cluster) = name.find()? else {
             return Ok(Err(Exit::Usage));
         };
-        let (mut selection, timeout) = (self.choice.selection(), self.timeout(true));
+        let mut selection = self.choice.selection();
+        let timeout = self.timeout(true);
         if cluster.kind == ClusterKind::Pacemaker {
             selection.generation = None;
         }
         let access = matches!(name, ClusterName::File(_))
             .then(|| format!("{:?}", (&cluster.nodes, &cluster.may)));
-        let (cluster, mut checked) = (self.choice.restrict(cluster), None);
+        let cluster = self.choice.restrict(cluster);
+        let mut checked = None;
         let mut health = |survey: &Survey| {
             checked
                 .get_or_insert_with(|| {

@@ -53,7 +53,8 @@ impl Style {
 
 /// Wraps a callback so that it also shows the count of finished runs on a terminal.
 pub(super) fn counting(heard: &RowListener, runs: usize) -> RowListener {
-    let (heard, line) = (Arc::clone(heard), status_line());
+    let heard = Arc::clone(heard);
+    let line = status_line();
     Arc::new(move |row| {
         heard(row);
         line.inc(1);

@@ -22,7 +22,8 @@ use crate::terminal::output::files::Origin;
 
 impl Run {
     pub(super) fn run(&self, contact: &mut Contact) -> anyhow::Result<Exit> {
-        let (began, shard) = (Instant::now(), shard::own(self.shard));
+        let began = Instant::now();
+        let shard = shard::own(self.shard);
         let review = match self.review.read() {
             Ok(review) => review,
             Err(error) => return Ok(refuse(&error)),

@@ -60,7 +60,9 @@ fn of_message(text: &str) -> Vec<Topic> {
 }
 
 fn of_words(text: &str) -> Vec<Topic> {
-    let (text, mut kind, mut topics) = (text.to_lowercase(), None, Vec::new());
+    let text = text.to_lowercase();
+    let mut kind = None;
+    let mut topics = Vec::new();
     let words = text.split(|it: char| it.is_whitespace() || ",;:()'\"".contains(it));
     for word in words
         .map(|word| word.trim_end_matches('.'))

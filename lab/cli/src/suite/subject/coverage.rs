@@ -50,8 +50,10 @@ impl Coverage {
 
     pub(super) fn text(&self) -> String {
         let area = |(key, label, _)| format!("{} on {label}", self.areas.get(key).unwrap_or(&0));
-        let (areas, title) = (AREAS.map(area).join(", "), "cases that apply");
-        let (applicable, total) = (self.applicable, self.total);
+        let areas = AREAS.map(area).join(", ");
+        let title = "cases that apply";
+        let applicable = self.applicable;
+        let total = self.total;
         format!(
             "{title:<36} {applicable} of {total}: {areas}\n\
              {:<36} `looksalive inspect --subject FILE` says why the others do not\n",

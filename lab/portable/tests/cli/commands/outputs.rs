@@ -277,7 +277,8 @@ fn a_write_that_finds_no_room_leaves_the_earlier_file() {
     ] {
         let desk = Desk::new();
         desk.run(line);
-        let (before, program) = (desk.read("x"), env!("CARGO_BIN_EXE_looksalive-portable"));
+        let before = desk.read("x");
+        let program = env!("CARGO_BIN_EXE_looksalive-portable");
         let script = format!("trap '' XFSZ; ulimit -f 1; exec \"$0\" {line}");
         let mut shell = Command::new("sh");
         shell

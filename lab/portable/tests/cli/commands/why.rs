@@ -121,7 +121,8 @@ fn a_second_run_does_not_read_the_report_of_the_first() {
         ]);
         serde_json::from_slice::<Json>(&output.stdout).unwrap()
     };
-    let (first, second) = (run(), run());
+    let first = run();
+    let second = run();
     assert_eq!(first["incidents"][0]["cause"], "network-lost");
     for key in ["files", "incidents", "down", "recovery"] {
         assert_eq!(first[key], second[key], "{key}");

@@ -17,14 +17,16 @@ impl Object {
     /// Returns the labels and the targets of a finding.
     pub(super) fn split(objects: Vec<Self>) -> (Vec<String>, Vec<ObjectRef>) {
         if objects.is_empty() {
-            let (kind, name) = (Kind::Cluster, None);
+            let kind = Kind::Cluster;
+            let name = None;
             return (Vec::new(), vec![ObjectRef { kind, name }]);
         }
         objects.into_iter().map(|it| (it.label, it.target)).unzip()
     }
 
     fn new(label: &str, kind: Kind, name: String) -> Self {
-        let (label, name) = (label.to_owned(), Some(name));
+        let label = label.to_owned();
+        let name = Some(name);
         let target = ObjectRef { kind, name };
         Self { label, target }
     }

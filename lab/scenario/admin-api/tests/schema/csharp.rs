@@ -161,7 +161,9 @@ impl Types<'_> {
     }
 
     fn factory(&self, class: &str, variant: &Value) -> String {
-        let (mut method, mut parameters, mut keys) = ("Of".to_owned(), Vec::new(), String::new());
+        let mut method = "Of".to_owned();
+        let mut parameters = Vec::new();
+        let mut keys = String::new();
         for (Field { key, schema }, is_required) in fields(variant) {
             let value = if let Some(tag) = schema["const"].as_str() {
                 method = pascal(tag);
@@ -207,7 +209,8 @@ impl Types<'_> {
     }
 
     fn named(&self, name: &str, nullable: bool) -> Type {
-        let (definition, read) = (&self.0[name], format!("{name}Labels.Read($)"));
+        let definition = &self.0[name];
+        let read = format!("{name}Labels.Read($)");
         match (labels(definition), definition.get("anyOf"), nullable) {
             (Some(_), _, true) => Type::new(format!("{name}?"), read, "$?.Label()"),
             (Some(_), _, false) => Type::new(name, read + ".Value", "$.Label()"),
@@ -220,7 +223,8 @@ impl Types<'_> {
     }
 
     fn list(&self, items: &Value, depth: usize) -> Type {
-        let (item, it) = (self.of(items, false, depth + 1), format!("it{depth}"));
+        let item = self.of(items, false, depth + 1);
+        let it = format!("it{depth}");
         Type::new(
             format!("IReadOnlyList<{}>", item.name),
             format!("Wire.List($, {it} => {})", item.read.replace('$', &it)),
@@ -230,7 +234,8 @@ impl Types<'_> {
 
     /// Returns the C# type of a map. Maps occur only in responses.
     fn map(&self, values: &Value, depth: usize) -> Type {
-        let (value, it) = (self.of(values, false, depth + 1), format!("it{depth}"));
+        let value = self.of(values, false, depth + 1);
+        let it = format!("it{depth}");
         let read = format!("Wire.Map($, {it} => {})", value.read.replace('$', &it));
         Type::new(format!("Dictionary<string, {}>", value.name), read, "")
     }

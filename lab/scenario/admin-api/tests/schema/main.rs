@@ -40,7 +40,8 @@ fn flags_and_options_may_be_left_out() {
         failback: false,
         by_policy: false,
     };
-    let (read, wait): (Request, _) = (serde_json::from_str(line).unwrap(), None);
+    let read: Request = serde_json::from_str(line).unwrap();
+    let wait = None;
     assert_eq!(read, Request::Cluster { operation, wait });
 }
 

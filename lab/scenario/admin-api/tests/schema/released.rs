@@ -40,7 +40,8 @@ fn paths(root: &Value, node: &Value, path: &str, all: &mut BTreeSet<String>) {
 #[test]
 fn released_requests_and_responses_are_kept() {
     let [old, new] = [RELEASED, &admin_api::json_schema()].map(|text| {
-        let (root, mut all) = (serde_json::from_str(text).unwrap(), BTreeSet::new());
+        let root = serde_json::from_str(text).unwrap();
+        let mut all = BTreeSet::new();
         paths(&root, &root, "", &mut all);
         all
     });

@@ -38,7 +38,9 @@ impl ProgramFailure {
 /// Writes one line, without the output.
 impl Display for ProgramFailure {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        let (resource, node, at) = (&self.resource, &self.node, self.at.seconds());
+        let resource = &self.resource;
+        let node = &self.node;
+        let at = self.at.seconds();
         write!(f, "{resource} on {node} {}, at {at:.3} s", self.what)?;
         match self.count {
             1 => Ok(()),

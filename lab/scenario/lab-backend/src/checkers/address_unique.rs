@@ -26,7 +26,8 @@ impl Checker for AddressUnique {
             let ExposedObject::Address(network, address) = thing else {
                 return None;
             };
-            let (network, from) = (scene.plan.names.of_network(*network), scene.nodes(nodes));
+            let network = scene.plan.names.of_network(*network);
+            let from = scene.nodes(nodes);
             Some(Shared::new(
                 nodes,
                 format!("{address} on {network} answers from {from}"),

@@ -65,7 +65,8 @@ impl Checker for CausalOrder {
             *needed = (*needed).max(*count);
         }
         if late || back {
-            let (node, from) = (scene.node(*node), scene.node(*from));
+            let node = scene.node(*node);
+            let from = scene.node(*from);
             return Err(format!(
                 "{node} delivered multicast {sequence} of {from} in view {view:?} after \
                  one that depends on it"

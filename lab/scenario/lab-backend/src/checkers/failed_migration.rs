@@ -64,7 +64,8 @@ impl FailedMigration {
             } => {
                 let before = self.open.remove(&(node, resource));
                 if before.is_some_and(|it| it < refusals(resource)) {
-                    let (name, node) = (scene.plan.names.of_resource(resource), scene.node(node));
+                    let name = scene.plan.names.of_resource(resource);
+                    let node = scene.node(node);
                     return Err(format!(
                         "{name} leaves {node} although its migration has failed"
                     ));

@@ -78,7 +78,8 @@ impl Grace {
     /// Returns whether two nodes are on different sides of a forced quorum, or were on different
     /// sides so recently that they may not have stopped their resources yet.
     pub(super) fn are_apart(&self, scene: &Scene<'_>, one: NodeId, other: NodeId) -> bool {
-        let (now, bound) = (scene.now, stop_bound(scene.plan));
+        let now = scene.now;
+        let bound = stop_bound(scene.plan);
         let sides = |node| {
             let sides = self.sides.get(&node).into_iter().flatten();
             let counted = sides.filter(move |side| side.counts(now, bound));

@@ -408,16 +408,16 @@ impl Checkers {
     }
 
     fn show(&mut self, ordered: bool, scene: &Scene<'_>, change: &Change<'_>) {
-        let (violations, overlaps) = (&mut self.violations, &mut self.overlaps);
+        let violations = &mut self.violations;
+        let overlaps = &mut self.overlaps;
         let checkers = if ordered {
             &mut self.ordered
         } else {
             &mut self.checkers
         };
         checkers.retain_mut(|checker| {
-            let (at, settings) = ((checker.name(), scene.now), |it: &Exempt| {
-                causes::settings(scene, it)
-            });
+            let at = (checker.name(), scene.now);
+            let settings = |it: &Exempt| causes::settings(scene, it);
             let Err(what) = checker.see(scene, change) else {
                 if let Some(exempt) = checker.exempt() {
                     overlaps.update(at, exempt, settings);

@@ -40,7 +40,8 @@ fn abandoned(scene: &Scene<'_>, node: NodeId, resource: ResourceId) -> Option<St
     // A virtual machine outlives the service by design, and a restarted service finds it running.
     let is_machine = parameters.is_some_and(|it| it.kind().is_machine());
     (state.unwrap_or_default() == ResourceState::Offline && !is_machine).then(|| {
-        let (name, node) = (scene.plan.names.of_resource(resource), scene.node(node));
+        let name = scene.plan.names.of_resource(resource);
+        let node = scene.node(node);
         format!("{name} is offline on {node} and still runs there")
     })
 }

@@ -22,10 +22,8 @@ impl Checker for NoLostCommit {
         let Change::Products = change else {
             return Ok(());
         };
-        let (products, mut disks) = (
-            scene.outside.products(),
-            scene.plan.products.replicated.keys(),
-        );
+        let products = scene.outside.products();
+        let mut disks = scene.plan.products.replicated.keys();
         let has_lost = |id: &&DiskId| {
             products
                 .replicated_disk(**id)
@@ -40,7 +38,8 @@ impl Checker for NoLostCommit {
         let mut groups = products.availability_groups();
         let lost = groups.find_map(|(id, it)| Some((id, it.primary_that_lost_writes()?)));
         lost.map_or(Ok(()), |(resource, node)| {
-            let (name, node) = (scene.plan.names.of_resource(resource), scene.node(node));
+            let name = scene.plan.names.of_resource(resource);
+            let node = scene.node(node);
             Err(format!(
                 "{node} is the primary of {name} without a forced failover, and lacks \
                  acknowledged writes"

@@ -37,7 +37,8 @@ impl Checker for OnePrimaryReplica {
             .filter(|(_, it)| !products.is_outdated() && it.primaries().len() > 1);
         let overlaps = groups.map(|(id, it)| (id, (it.primaries(), it.primaries_by_lease())));
         let describe = |resource: &ResourceId, &(nodes, by_lease): &(NodeSet, NodeSet)| {
-            let (name, on) = (scene.plan.names.of_resource(*resource), scene.nodes(nodes));
+            let name = scene.plan.names.of_resource(*resource);
+            let on = scene.nodes(nodes);
             let what = format!("{name} has primary replicas on {on} at once");
             Some(Shared {
                 by_lease,

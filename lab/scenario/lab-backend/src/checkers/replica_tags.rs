@@ -57,9 +57,11 @@ impl Checker for ReplicaTags {
         if !is_active(snapshot) {
             return Ok(());
         }
-        let (node, tag) = (snapshot.node, snapshot.tag);
+        let node = snapshot.node;
+        let tag = snapshot.tag;
         let (last_tag, copy) = self.last.entry(node).or_default();
-        let (before, content) = (std::mem::replace(last_tag, tag), snapshot.hive.keys());
+        let before = std::mem::replace(last_tag, tag);
+        let content = snapshot.hive.keys();
         let witness = self.authorities.of(scene, snapshot).forced_witness;
         let witness_before = self.forced_witnesses.insert(node, witness).flatten();
         let changes_side = self.joined.contains(node) && tag.authority() != before.authority()

@@ -121,7 +121,8 @@ impl Reservation {
 }
 
 fn describe(scene: &Scene<'_>, (node, disk): Belief) -> String {
-    let (node, disk) = (scene.node(node), scene.plan.names.of_disk(disk));
+    let node = scene.node(node);
+    let disk = scene.plan.names.of_disk(disk);
     format!("{node} still believes to hold {disk}, which the target denies")
 }
 

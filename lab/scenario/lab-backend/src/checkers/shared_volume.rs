@@ -44,7 +44,8 @@ impl Checker for SharedVolume {
             };
             let mut others = scene.shown(change).filter(same);
             if let Some(other) = others.find(|it| coordinates(it, disk)) {
-                let (one, other): (NodeId, NodeId) = (new.node, other.node);
+                let one: NodeId = new.node;
+                let other: NodeId = other.node;
                 return Err(format!(
                     "nodes {one} and {other} both coordinate {}",
                     disk_name(disk)

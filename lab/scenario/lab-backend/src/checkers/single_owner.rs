@@ -26,7 +26,8 @@ impl Checker for SingleOwner {
 
     fn see(&mut self, scene: &Scene<'_>, change: &Change<'_>) -> Result<(), String> {
         let describe = |resource: &ResourceId, nodes: &NodeSet| {
-            let (name, on) = (scene.plan.names.of_resource(*resource), scene.nodes(*nodes));
+            let name = scene.plan.names.of_resource(*resource);
+            let on = scene.nodes(*nodes);
             let what = format!("{name} runs on {on} at once");
             Some(Shared::new(*nodes, what, Some(*resource)))
         };

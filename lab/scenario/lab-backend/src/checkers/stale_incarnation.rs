@@ -70,7 +70,8 @@ impl Checker for StaleIncarnation {
 
 /// Returns whether every active node is in every active view, which is the usual case.
 fn are_in_all_views(scene: &Scene<'_>, change: &Change<'_>) -> bool {
-    let (mut active, mut common) = (NodeSet::EMPTY, NodeSet(u64::MAX));
+    let mut active = NodeSet::EMPTY;
+    let mut common = NodeSet(u64::MAX);
     for snapshot in scene.shown(change).filter(|it| is_active(it)) {
         active.insert(snapshot.node);
         common = snapshot

@@ -111,7 +111,8 @@ mod tests {
 
     #[test]
     fn a_node_that_is_frozen_or_has_rejoined_is_not_held_to_it() {
-        let (mut frozen, mut back) = (lost(), lost());
+        let mut frozen = lost();
+        let mut back = lost();
         frozen.freezes(1);
         back.shows(active(1, 3, &[1, 2, 3]));
         for mut harness in [frozen, back] {

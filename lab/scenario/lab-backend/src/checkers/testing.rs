@@ -290,9 +290,11 @@ impl<C: Checker> Harness<C> {
     }
 
     pub(super) fn takes(&mut self, on: u8, number: u16, parameters: &ResourceParameters) {
-        let (networks, awake) = (&self.networks, NodeSet::EMPTY);
+        let networks = &self.networks;
+        let awake = NodeSet::EMPTY;
         let outside = &mut self.outside;
-        let (id, clocks) = (ResourceId(number), Clocks::right(Timestamp::ZERO));
+        let id = ResourceId(number);
+        let clocks = Clocks::right(Timestamp::ZERO);
         let taken = outside.acquire(node(on), id, parameters, networks, awake, clocks);
         assert_eq!(taken, Ok(()));
         self.show_runs();

@@ -55,7 +55,8 @@ impl Checker for UpdateOrder {
         if scene.snapshot(snapshot.node).is_some_and(is_known) {
             return Ok(());
         }
-        let (tag, copy) = (snapshot.tag, self.copies.entry(snapshot.node).or_default());
+        let tag = snapshot.tag;
+        let copy = self.copies.entry(snapshot.node).or_default();
         let place = self.states.entry((view, snapshot.applied));
         let known = place.or_insert_with(|| State {
             tag,

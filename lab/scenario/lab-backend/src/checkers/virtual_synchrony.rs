@@ -42,7 +42,8 @@ impl Checker for VirtualSynchrony {
         if known == delivered {
             return Ok(());
         }
-        let (first, node) = (scene.node(*first), scene.node(*node));
+        let first = scene.node(*first);
+        let node = scene.node(*node);
         Err(format!(
             "{first} and {node} went from view {view:?} to {next:?} together, but {first} \
              delivered {} multicasts and {node} {}",

@@ -77,7 +77,8 @@ impl Votes {
             return Ok(());
         };
         let (voters, witness) = voters(&snapshot.hive);
-        let (present, configured) = (voters.intersection(members).len(), voters.len() + witness);
+        let present = voters.intersection(members).len();
+        let configured = voters.len() + witness;
         let node = || scene.node(snapshot.node);
         if total != configured || !(present..=present + witness).contains(&have) {
             return Err(format!(
@@ -186,7 +187,9 @@ mod tests {
         for is_forced in [false, true] {
             let mut harness = Harness::new(Votes::default());
             if is_forced {
-                let (have, needed, total) = (1, 2, 3);
+                let have = 1;
+                let needed = 2;
+                let total = 3;
                 harness.says(
                     1,
                     Notice::QuorumForced {

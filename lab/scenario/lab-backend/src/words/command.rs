@@ -27,7 +27,8 @@ pub fn command_text(command: &AdminCommand, names: &Names) -> String {
             format!("queue the move of role {} to {}", group(id), target(to))
         }
         AdminCommand::MoveGroupBy { group: id, to, .. } => {
-            let (group, to) = (group(id), target(to));
+            let group = group(id);
+            let to = target(to);
             format!("move role {group} to {to} by rules of its own")
         }
         AdminCommand::OnlineGroup { group: id } => format!("bring role {} online", group(id)),
@@ -79,7 +80,8 @@ pub fn command_text(command: &AdminCommand, names: &Names) -> String {
             at,
             io,
         } => {
-            let (volume, node) = (resource(id), node(at));
+            let volume = resource(id);
+            let node = node(at);
             match io {
                 PageIo::Read { page } => format!("read page {page} of {volume} on {node}"),
                 PageIo::Write { page, .. } => format!("write page {page} of {volume} on {node}"),
@@ -109,7 +111,8 @@ pub fn command_text(command: &AdminCommand, names: &Names) -> String {
             name,
             value,
         } => {
-            let (object, value) = (object_text(object, names), value_text(value));
+            let object = object_text(object, names);
+            let value = value_text(value);
             format!("set {name} of {object} to {value}")
         }
         AdminCommand::SetPrivate {
@@ -160,7 +163,8 @@ pub fn command_text(command: &AdminCommand, names: &Names) -> String {
             resource: id,
             provider,
         } => {
-            let (dependent, provider) = (resource(id), resource(provider));
+            let dependent = resource(id);
+            let provider = resource(provider);
             format!("let {dependent} no longer depend on {provider}")
         }
         AdminCommand::AddPossibleOwner {

@@ -19,7 +19,8 @@ pub fn fault_text(fault: &Fault, names: &Names) -> String {
         Fault::Network(rule) => rule_text(rule, names),
         Fault::Storage(rule) => storage_text(rule, names),
         Fault::Preempt(by, disk) => {
-            let (by, disk) = (names.of_node(*by), names.of_disk(*disk));
+            let by = names.of_node(*by);
+            let disk = names.of_disk(*disk);
             format!("{by} takes the reservation of {disk} away")
         }
         Fault::ClearReservations(disk) => {
@@ -52,7 +53,8 @@ pub fn fault_text(fault: &Fault, names: &Names) -> String {
                 &Behaviour::BROKEN => "fails".to_owned(),
                 other => behaviour_text(*other),
             };
-            let (entry, node) = (entry.unwrap_or_default(), node.unwrap_or_default());
+            let entry = entry.unwrap_or_default();
+            let node = node.unwrap_or_default();
             format!("{entry}{} {does}{node}", names.of_resource(*resource))
         }
         Fault::BreakOnce(resource) => format!("{} fails", names.of_resource(*resource)),
@@ -82,14 +84,16 @@ fn product_text(fault: ProductFault, names: &Names) -> String {
                 SqlFault::Stalled => "stalls".to_owned(),
                 SqlFault::Error(it) => format!("reports an error in {}", it.label()),
             };
-            let (resource, node) = (names.of_resource(resource), names.of_node(node));
+            let resource = names.of_resource(resource);
+            let node = names.of_node(node);
             format!("SQL Server of {resource} on {node} {what}")
         }
         ProductFault::Migration(resource) => {
             format!("live migrations of {} fail", names.of_resource(resource))
         }
         ProductFault::Drives(array, node, count) => {
-            let (pool, node) = (names.of_array(array), names.of_node(node));
+            let pool = names.of_array(array);
+            let node = names.of_node(node);
             format!("drives of pool {pool} fail on {node}: {count}")
         }
     }
@@ -193,7 +197,8 @@ fn storage_text(rule: &storage::Rule, names: &Names) -> String {
             portal,
             from,
         } => {
-            let (array, from) = (names.of_array(*array), names.of_nodes(*from));
+            let array = names.of_array(*array);
+            let from = names.of_nodes(*from);
             let portal = portal.map(|it| format!(" through portal {it}"));
             format!(
                 "no path from {from} to array {array}{}",
@@ -201,7 +206,8 @@ fn storage_text(rule: &storage::Rule, names: &Names) -> String {
             )
         }
         Rule::UnitUnreachable(disk, from) => {
-            let (disk, from) = (names.of_disk(*disk), names.of_nodes(*from));
+            let disk = names.of_disk(*disk);
+            let from = names.of_nodes(*from);
             format!("no path from {from} to {disk}")
         }
         Rule::Silent(disk) => format!("{} answers nothing", names.of_disk(*disk)),
@@ -265,7 +271,8 @@ fn rule_text(rule: &Rule, names: &Names) -> String {
         Rule::Off(station) => format!("{} has no power", station_name(*station, names)),
         Rule::Paused(station) => format!("{} is frozen", station_name(*station, names)),
         Rule::Cut { from, to, network } => {
-            let (from, to) = (stations_text(*from, names), stations_text(*to, names));
+            let from = stations_text(*from, names);
+            let to = stations_text(*to, names);
             format!("{} is cut from {from} to {to}", names.of_network(*network))
         }
         Rule::Impair {
@@ -274,7 +281,8 @@ fn rule_text(rule: &Rule, names: &Names) -> String {
             network,
             impairment,
         } => {
-            let (from, to) = (stations_text(*from, names), stations_text(*to, names));
+            let from = stations_text(*from, names);
+            let to = stations_text(*to, names);
             let network = names.of_network(*network);
             format!("{network} is impaired from {from} to {to}: {impairment}")
         }

@@ -24,7 +24,9 @@ pub struct PropertyText {
 /// Returns every common and private property, for each kind of object that has it.
 #[must_use]
 pub fn properties() -> Vec<PropertyText> {
-    let (node, network, label) = (NodeId::FIRST, NetworkId(0), String::new());
+    let node = NodeId::FIRST;
+    let network = NetworkId(0);
+    let label = String::new();
     let objects = [
         ("the cluster", Object::Cluster, CLUSTER),
         ("a node", Object::Node { node }, NODE),

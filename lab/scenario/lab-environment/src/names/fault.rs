@@ -157,7 +157,8 @@ impl Names {
     /// Returns whether a network name's computer object exists in the domain.
     #[must_use]
     pub fn has_account(&self, resource: ResourceId) -> bool {
-        let (account, mut exists) = (self.account_of(resource), false);
+        let account = self.account_of(resource);
+        let mut exists = false;
         self.services.accounts(&mut |store, _| {
             exists = account
                 .as_ref()

@@ -53,7 +53,9 @@ impl Job {
     /// Runs the job to completion.
     #[must_use]
     pub fn run(mut self) -> Done {
-        let (names, asker, name) = (&mut self.names, &self.asker, &self.parameters);
+        let names = &mut self.names;
+        let asker = &self.asker;
+        let name = &self.parameters;
         let cluster_object = names.cluster_object().cloned();
         let result = match &self.task {
             Task::Online => Ok((Vec::new(), names.online(asker, name))),

@@ -78,7 +78,8 @@ impl Signer {
         services: &mut dyn Services,
         now: WallTime,
     ) -> Option<(Initiator, Vec<u8>)> {
-        let (name, domain) = (self.name.as_str(), self.domain.as_str());
+        let name = self.name.as_str();
+        let domain = self.domain.as_str();
         let account = match &self.password {
             Some(password) => Host {
                 name,

@@ -25,7 +25,8 @@ dyn_clone::clone_trait_object!(Services);
 pub(super) fn in_memory(directory: &Directory) -> Box<dyn Services> {
     let updates = updates_of(directory);
     let netbios = directory.has_accounts.then(|| directory.netbios_domain());
-    let (domain, netbios) = (&directory.domain, netbios.as_deref());
+    let domain = &directory.domain;
+    let netbios = netbios.as_deref();
     let services = InMemory::new(domain, netbios, updates, WALL_START);
     services.accounts(&mut |store, _| store.policy = policy_of(directory));
     Box::new(services)
@@ -78,7 +79,8 @@ pub fn with_store<T>(
     services: &(impl Services + ?Sized),
     act: impl FnOnce(&mut Store, &mut dyn Entropy) -> T,
 ) -> Option<T> {
-    let (mut act, mut result) = (Some(act), None);
+    let mut act = Some(act);
+    let mut result = None;
     services.accounts(&mut |store, entropy| result = act.take().map(|it| it(store, entropy)));
     result
 }

@@ -81,7 +81,8 @@ impl Lab {
     }
 
     fn control(&mut self, resource: ResourceId, code: u32, input: &[u8]) -> Result<Outcome, u32> {
-        let (asker, parameters) = (self.asker(resource), self.parameters(resource));
+        let asker = self.asker(resource);
+        let parameters = self.parameters(resource);
         let (_, outcome) = self.names.control(&asker, &parameters, code, input)?;
         Ok(self.keep(resource, outcome))
     }
@@ -266,8 +267,10 @@ fn an_administrators_repair_repairs_what_the_cluster_cannot() {
 fn only_the_object_that_is_named_is_deleted() {
     const DELETE_CO: u32 = 0x0100_017e;
     let mut lab = Lab::both_online(Generation::V2019);
-    let (own, other) = (&lab.kept[&FS1], &lab.kept[&CLUSTER]);
-    let (own, other) = (own.object_guid.clone(), other.object_guid.clone());
+    let own = &lab.kept[&FS1];
+    let other = &lab.kept[&CLUSTER];
+    let own = own.object_guid.clone();
+    let other = other.object_guid.clone();
     let refused = lab.control(FS1, DELETE_CO, other.as_bytes());
     assert_eq!(refused.unwrap_err(), 87);
     let deleted = lab.control(FS1, DELETE_CO, own.as_bytes()).unwrap();
@@ -379,7 +382,8 @@ fn a_password_is_renewed_when_it_is_22_days_old() {
     for (days, renewed) in [(21, false), (22, true)] {
         lab.clocks.node = WallTime(WALL_START.0 + days * DAY);
         lab.clocks.directory = lab.clocks.node;
-        let (asker, parameters) = (lab.asker(FS1), lab.parameters(FS1));
+        let asker = lab.asker(FS1);
+        let parameters = lab.parameters(FS1);
         let outcome = lab.names.again(&asker, &parameters);
         assert_eq!(events(&outcome).contains(&1636), renewed);
         lab.keep(FS1, outcome);
@@ -412,7 +416,8 @@ fn a_look_at_a_name_tells_once_what_is_wrong_with_its_object() {
         (DirectoryFault::ControllerDown, 1683),
     ] {
         let mut lab = Lab::both_online(Generation::V2016);
-        let (asker, parameters) = (lab.asker(FS1), lab.parameters(FS1));
+        let asker = lab.asker(FS1);
+        let parameters = lab.parameters(FS1);
         assert!(lab.names.examine(&asker, &parameters).is_empty());
         lab.fail(fault);
         let told = lab.names.examine(&asker, &parameters).events;
@@ -432,7 +437,8 @@ fn addresses_in_dns_that_are_not_the_names_own_are_told() {
         addresses: vec!["10.0.0.66".to_owned()],
         settings: Box::default(),
     };
-    let (asker, parameters) = (lab.asker(FS1), lab.parameters(FS1));
+    let asker = lab.asker(FS1);
+    let parameters = lab.parameters(FS1);
     let mut outcome = Outcome::default();
     let addresses = ["10.0.0.66".to_owned()];
     let settings = NameSettings::default();

@@ -12,10 +12,8 @@ impl Networks {
     #[must_use]
     pub fn wired(&self, station: Station, network: NetworkId) -> Stations {
         let far = self.beyond(network).into_iter().map(|it| self.attached(it));
-        let (near, far) = (
-            self.attached(network),
-            far.fold(Stations(0), Stations::union),
-        );
+        let near = self.attached(network);
+        let far = far.fold(Stations(0), Stations::union);
         let all = match (near.contains(station), far.contains(station)) {
             (true, _) => near.union(far),
             (false, true) => near,

@@ -148,7 +148,8 @@ impl Impairment {
 }
 
 fn either(a: u32, b: u32) -> u32 {
-    let (a, b) = (u64::from(a), u64::from(b));
+    let a = u64::from(a);
+    let b = u64::from(b);
     u32::try_from(a + b - a * b / 1_000_000).unwrap_or(1_000_000)
 }
 

@@ -132,7 +132,8 @@ fn a_burst_loses_datagrams_in_a_row() {
         burst: Some(burst),
         ..Impairment::default()
     };
-    let (mut bad_time, mut rng) = (false, Rng::new(3, 0));
+    let mut bad_time = false;
+    let mut rng = Rng::new(3, 0);
     let lost: Vec<bool> = (0..10_000)
         .map(|_| impairment.draw(&mut bad_time, &mut rng).next().is_none())
         .collect();

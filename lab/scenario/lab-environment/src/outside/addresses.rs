@@ -75,20 +75,17 @@ mod tests {
     /// removal.
     #[test]
     fn a_duplicate_keeps_an_address_from_coming_online_but_does_not_fail_one_that_is() {
-        let (network, resource, nodes) = (
-            NetworkId(0),
-            ResourceId(0),
-            [1, 2].map(|it| NodeId::new(it).unwrap()),
-        );
+        let network = NetworkId(0);
+        let resource = ResourceId(0);
+        let nodes = [1, 2].map(|it| NodeId::new(it).unwrap());
         let awake: NodeSet = nodes.into_iter().collect();
-        let (attached, delay) = (awake.into(), Duration::ZERO);
+        let attached = awake.into();
+        let delay = Duration::ZERO;
         let networks = Networks::new(vec![Segment { attached, delay }], Rng::new(1, 1));
         let address = "10.0.0.1".to_owned();
         let thing = ExposedObject::Address(network, address.clone());
-        let (parameters, mut outside) = (
-            ResourceParameters::IpAddress { network, address },
-            Outside::default(),
-        );
+        let parameters = ResourceParameters::IpAddress { network, address };
+        let mut outside = Outside::default();
         outside.serve(nodes[0], resource, &parameters);
         let online = outside.check_address(nodes[1], network, &thing, &networks, awake);
         assert_eq!(online, Err(code::ADDRESS_IN_USE));

@@ -192,7 +192,8 @@ impl AvailabilityGroup {
     fn instance_to_follow(&self, of: &SqlServer) -> Option<NodeId> {
         of.instances.keys().copied().find(|node| {
             let is_due = |replica: &Replica| {
-                let (record, first) = (&replica.record, of.replicas.first().map(|it| it.node));
+                let record = &replica.record;
+                let first = of.replicas.first().map(|it| it.node);
                 let wanted = record.target.or(record.primary).or(first);
                 replica.works
                     && replica.refusal.is_none()
@@ -284,7 +285,8 @@ impl AvailabilityGroup {
         turn: &mut Update<'_>,
     ) {
         let link = |node| {
-            let (own, other) = (self.replicas.get(&me)?, self.replicas.get(&node)?);
+            let own = self.replicas.get(&me)?;
+            let other = self.replicas.get(&node)?;
             (self.followed_by(node, turn) == Some(me)).then(|| other.log.includes(&own.log))
         };
         let links: Vec<_> = of
@@ -365,7 +367,8 @@ impl AvailabilityGroup {
         let owner = || {
             let group = turn.inputs.plan.model.resources.get(&id)?.group;
             let own = turn.inputs.member(node)?;
-            let (owner, (_, members)) = (own.groups.get(&group)?.owner, own.view?);
+            let owner = own.groups.get(&group)?.owner;
+            let (_, members) = own.view?;
             // The secondary knows that the resource has failed only if it can reach the owner.
             let state = (turn.inputs.snapshot)(owner).and_then(|it| it.running.get(&id));
             let has_failed = state == Some(&ResourceState::Failed);

@@ -197,7 +197,8 @@ impl Products {
     #[must_use]
     pub fn is_failing(&self, node: NodeId, resource: ResourceId) -> bool {
         let health = self.sql.health.get(&resource).and_then(|it| it.get(&node));
-        let (group, guest) = (self.sql.groups.get(&resource), self.guests.get(resource));
+        let group = self.sql.groups.get(&resource);
+        let guest = self.guests.get(resource);
         health.is_some_and(Health::has_failed)
             || group.is_some_and(|it| it.has_lost_lease(node))
             || guest.is_some_and(Guest::has_failed)
@@ -415,7 +416,8 @@ impl Products {
             return Err(code::PORT_IN_USE);
         }
         let has = |fault| self.has(ProductFault::Sql(resource, node, fault));
-        let (is_down, is_stalled) = (has(SqlFault::ServiceDown), has(SqlFault::Stalled));
+        let is_down = has(SqlFault::ServiceDown);
+        let is_stalled = has(SqlFault::Stalled);
         let group = self.sql.groups.get(&resource);
         if self
             .sql

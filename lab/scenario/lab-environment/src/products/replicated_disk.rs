@@ -207,7 +207,8 @@ impl ReplicatedDisk {
     }
 
     pub(super) fn update(&mut self, situation: Situation, turn: &mut Update<'_>) {
-        let (now, is_linked) = (turn.now, situation.link.is_some());
+        let now = turn.now;
+        let is_linked = situation.link.is_some();
         let held_writes = self.is_online && self.holds_writes();
         self.advance(now);
         if is_linked != self.link.is_some() {

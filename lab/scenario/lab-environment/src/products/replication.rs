@@ -57,7 +57,8 @@ impl Product for Replication {
                 resource: inputs.plan.products.replicated_resources.get(id).copied(),
                 usable: running.iter().filter(has_path).collect(),
             };
-            let (owner, held_writes) = (cluster.owner(), disk.holds_writes());
+            let owner = cluster.owner();
+            let held_writes = disk.holds_writes();
             let claimants = disk.destination().intersection(cluster.usable);
             if let Some(claimant) = owner.filter(|it| claimants.contains(*it)) {
                 let link = cluster.link(disk.source(), NodeSet::one(claimant));
@@ -94,7 +95,8 @@ impl Product for Replication {
         let mut holding = self.disks.iter().filter(|(_, disk)| disk.holds_writes());
         let (disk, _) =
             holding.find(|(disk, _)| of.plan.written_disks(of.resource).contains(disk))?;
-        let (name, disk) = (of.name(), of.plan.names.of_disk(*disk));
+        let name = of.name();
+        let disk = of.plan.names.of_disk(*disk);
         Some(format!(
             "the writes of {name} wait for the other copy of {disk}"
         ))
@@ -156,7 +158,8 @@ impl Cluster<'_> {
 
     /// Returns a usable node of each set that can exchange data.
     fn link(&self, from: NodeSet, to: NodeSet) -> Option<(NodeId, NodeId)> {
-        let (from, to) = (from.intersection(self.usable), to.intersection(self.usable));
+        let from = from.intersection(self.usable);
+        let to = to.intersection(self.usable);
         let mut pairs = from
             .iter()
             .flat_map(|one| to.iter().map(move |it| (one, it)));

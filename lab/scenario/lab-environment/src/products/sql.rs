@@ -94,7 +94,8 @@ impl Product for Sql {
         }
         let group = self.groups.get(&of.resource)?;
         group.lacks_secondaries(of.node).then(|| {
-            let (name, host) = (of.name(), of.host());
+            let name = of.name();
+            let host = of.host();
             format!("{name} on {host} lacks its required synchronized secondaries")
         })
     }

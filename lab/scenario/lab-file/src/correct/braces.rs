@@ -8,7 +8,9 @@ use crate::yaml;
 
 /// Returns the edits that write each such step without its braces.
 pub(crate) fn opened(source: &Source) -> Vec<TextEdit> {
-    let (mut start, mut edits, mut above) = (0, Vec::new(), None);
+    let mut start = 0;
+    let mut edits = Vec::new();
+    let mut above = None;
     for line in source.text().split_inclusive('\n') {
         let words = line.trim_start();
         let indent = line.len() - words.len();

@@ -180,7 +180,8 @@ fn action(step: &mut Node) {
 }
 
 fn fault(fault: &mut Node, names: &Names<'_>) {
-    let (word, node) = (fault.word_of("do"), fault.yaml_of("node"));
+    let word = fault.word_of("do");
+    let node = fault.yaml_of("node");
     let is_cut = ["down", "disconnect", "unplug", "drop", "disable"].contains(&&*word);
     let is_link = is_cut || ["up", "plugin", "reconnect", "connect", "enable"].contains(&&*word);
     fault.rename("storage", "array");

@@ -34,7 +34,8 @@ fn compare_entries(
     after: &[(Key, Node)],
     out: &mut Vec<TextEdit>,
 ) -> Option<()> {
-    let (before, separator) = (old.entries(), separator(source, old));
+    let before = old.entries();
+    let separator = separator(source, old);
     let edit = |start, end, text| TextEdit {
         span: Span { start, end },
         text,
@@ -45,7 +46,8 @@ fn compare_entries(
         let own = Vec::from_iter(after.iter().filter(|(own, _)| own.span == key.span));
         // An alias has the span of its anchor, and an empty value no place of its own.
         let is_alias = value.span.start < key.span.start;
-        let (start, until) = (key.span.start, end(source.text(), value)?.max(key.span.end));
+        let start = key.span.start;
+        let until = end(source.text(), value)?.max(key.span.end);
         match own.split_last() {
             Some(((new_key, new), [])) if new_key == key && new == value => {}
             _ if is_alias => return None,
@@ -77,7 +79,8 @@ fn compare_entries(
 /// Returns what stands between two entries of a mapping; `None` for one without braces in a list
 /// with brackets, which has room for only one.
 fn separator(source: &Source, mapping: &Node) -> Option<String> {
-    let (text, first) = (source.text(), mapping.entries().first()?.0.span.start);
+    let text = source.text();
+    let first = mapping.entries().first()?.0.span.start;
     if is_flow(text, mapping) {
         return Some(", ".to_owned());
     }

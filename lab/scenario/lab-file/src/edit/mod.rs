@@ -36,7 +36,8 @@ impl Document {
         let mut document = Self::as_written(text)?;
         // Convert Windows property names to keys, so that each setting has one path. Errors are
         // left for `check` to report.
-        let (mut plain, mut sink) = (document.root.clone(), Sink::default());
+        let mut plain = document.root.clone();
+        let mut sink = Sink::default();
         let reader = spelling::Reader {
             sink: &mut sink,
             keeps_variables: true,

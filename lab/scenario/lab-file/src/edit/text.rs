@@ -29,7 +29,8 @@ pub(super) fn rewritten(text: &str, old: &Node, new: &Node) -> String {
 /// Applies replacements; `None` if they overlap.
 pub(crate) fn replaced(text: &str, mut replacements: Vec<Replacement>) -> Option<String> {
     replacements.sort_by_key(|(range, _)| (range.start, range.end));
-    let (mut result, mut done) = (String::new(), 0);
+    let mut result = String::new();
+    let mut done = 0;
     for (range, new) in replacements {
         result += text.get(done..range.start)?;
         result += &new;

@@ -115,7 +115,8 @@ struct Drill<'a> {
 impl<'a> Drill<'a> {
     /// Returns why the lab cannot have this drill, with a hint.
     fn lacks(&self) -> Option<(&'static str, &'static str)> {
-        let (spec, lab) = (self.spec, self.common.lab);
+        let spec = self.spec;
+        let lab = self.common.lab;
         let mut commands = lab.workloads.iter().filter_map(|it| it.commands.as_ref());
         let has_share = |role: &Group| {
             role.resources

@@ -204,7 +204,8 @@ fn of_storage(
     cx: &Selecting<'_>,
     decoder: &mut Decoder<'_>,
 ) -> Option<FaultKind> {
-    let (happens, arrays) = (&spec.happens, &cx.scope.arrays);
+    let happens = &spec.happens;
+    let arrays = &cx.scope.arrays;
     if let Some(name) = &spec.lun {
         let lun = super::cluster::lun(&name.value, name.span, cx.lab, arrays, decoder);
         let fault = LunFaults::read(happens, cx, decoder)?;

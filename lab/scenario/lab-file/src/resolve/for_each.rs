@@ -16,7 +16,8 @@ pub(super) fn resolve(
     cx: &Selecting<'_>,
     decoder: &mut Decoder<'_>,
 ) -> Option<StepKind> {
-    let (nodes, body) = (spec.node.as_ref()?, spec.steps.as_ref()?);
+    let nodes = spec.node.as_ref()?;
+    let body = spec.steps.as_ref()?;
     let selector = cx.check(nodes, Domain::Nodes, decoder);
     let Some(names) = in_order(&selector, cx.lab).filter(|it| !it.is_empty()) else {
         let message = format!("`{selector}` picks no members that are known before the run");
@@ -26,7 +27,8 @@ pub(super) fn resolve(
             .report(problem.hint("use names, a pattern, `site(name)` or `all`"));
         return None;
     };
-    let (mut steps, had_errors) = (Vec::new(), decoder.sink.has_errors());
+    let mut steps = Vec::new();
+    let had_errors = decoder.sink.has_errors();
     super::patterns::charge(names.len() * body.node.weight(), spec.span, decoder)?;
     for name in names {
         let mut body = body.clone();

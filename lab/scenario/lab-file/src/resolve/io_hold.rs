@@ -62,10 +62,8 @@ fn without_path(
     portals: usize,
     decoder: &mut Decoder<'_>,
 ) -> (HoldTimer, Duration) {
-    let (removal, link) = (
-        spec.pdo_remove_period.as_ref(),
-        spec.link_down_time.as_ref(),
-    );
+    let removal = spec.pdo_remove_period.as_ref();
+    let link = spec.link_down_time.as_ref();
     let plain = spec.max_request_hold_time.as_ref();
     let has_adapters = spec
         .kind

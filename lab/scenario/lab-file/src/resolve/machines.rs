@@ -122,7 +122,8 @@ fn check_overlap(
     decoder: &mut Decoder<'_>,
 ) {
     let overlaps = |other: &&Network| {
-        let (one, two): (Subnet, Subnet) = (network.subnet, other.subnet);
+        let one: Subnet = network.subnet;
+        let two: Subnet = other.subnet;
         one.contains(two.base) || two.contains(one.base)
     };
     if let (Some(other), Some(subnet)) = (others.iter().find(overlaps), &entry.value.subnet) {

@@ -70,7 +70,9 @@ fn declared(
     of_type: &ResourceType,
     generation: Generation,
 ) -> Result<&'static Property, Diagnostic> {
-    let (name, span, label) = (&pair.name, pair.span, of_type.label());
+    let name = &pair.name;
+    let span = pair.span;
+    let label = of_type.label();
     let declared = of_type.descriptor().property(name);
     let Some(property) = declared.filter(|it| it.in_lab != InLab::No) else {
         let message = format!("{label} has no property `{name}`");

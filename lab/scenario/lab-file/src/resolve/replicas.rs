@@ -49,7 +49,8 @@ fn replica(entry: &Entry<ReplicaSpec>, place: &Place<'_>, decoder: &mut Decoder<
         let owners = owners(place).iter().cloned();
         Names::of("possible owner", owners).check(&entry.name, entry.span, decoder);
     }
-    let (commit, failover) = (entry.value.commit.as_ref(), entry.value.failover.as_ref());
+    let commit = entry.value.commit.as_ref();
+    let failover = entry.value.failover.as_ref();
     let is_synchronous = commit.is_none_or(|mode| mode.value == CommitMode::Synchronous);
     let automatic = failover.filter(|mode| mode.value == FailoverMode::Automatic);
     if let Some(automatic) = automatic.filter(|_| !is_synchronous) {

@@ -27,8 +27,10 @@ pub(super) fn resolve(
     decoder: &mut Decoder<'_>,
 ) -> Option<Replication> {
     let cx = Selecting { lab, scope };
-    let (from, to) = (spec.source.as_ref()?, spec.destination.as_ref()?);
-    let (source, destination) = (nodes(from, &cx, decoder), nodes(to, &cx, decoder));
+    let from = spec.source.as_ref()?;
+    let to = spec.destination.as_ref()?;
+    let source = nodes(from, &cx, decoder);
+    let destination = nodes(to, &cx, decoder);
     if let Some(twice) = source.iter().find(|it| destination.contains(it)) {
         let message = format!("node `{twice}` is at both the source and the destination");
         refuse(to.span, message, "give each node one copy", decoder);

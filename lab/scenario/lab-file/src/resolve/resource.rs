@@ -226,7 +226,8 @@ fn report_missing(
     needed: Kind,
     decoder: &mut Decoder<'_>,
 ) {
-    let (what, needed) = (own.label().replace('-', " "), keyword(needed.label()));
+    let what = own.label().replace('-', " ");
+    let needed = keyword(needed.label());
     let message = format!(
         "{what} `{}` must depend on a resource of type {needed}",
         entry.name

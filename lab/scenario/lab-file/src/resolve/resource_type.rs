@@ -58,7 +58,8 @@ fn resolve(
     properties: CommonProperties,
     decoder: &mut Decoder<'_>,
 ) -> RegisteredType {
-    let (name, spec) = (&entry.name, &entry.value);
+    let name = &entry.name;
+    let spec = &entry.value;
     for given in spec.display_name.iter().chain(&spec.dll) {
         if given.value.0.len() > NAME_MAX {
             let message = format!("this can have at most {NAME_MAX} bytes");

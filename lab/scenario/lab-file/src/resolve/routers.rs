@@ -76,7 +76,8 @@ fn are_joined(lab: &Lab, one: &Node, other: &Node) -> bool {
         let networks = networks.filter_map(|adapter| lab.network(&adapter.network));
         networks.filter(|it| it.role != NetworkRole::None).collect()
     };
-    let (left, right) = (used(one), used(other));
+    let left = used(one);
+    let right = used(other);
     left.iter().any(|from| {
         right.iter().any(|to| {
             let joins = |router: &Router| {

@@ -257,7 +257,8 @@ fn assemble_step(
         parts = around(StepKind::Ask { question, steps });
     }
     for condition in conditions.into_iter().rev() {
-        let (condition, steps) = (Box::new(condition), parts);
+        let condition = Box::new(condition);
+        let steps = parts;
         parts = around(StepKind::When { condition, steps });
     }
     let (kind, by) = match (parts.pop(), parts.is_empty()) {

@@ -119,7 +119,8 @@ impl<'d, 's> Validator<'d, 's> {
         {
             let shortest = Duration::from_millis(millis) * (*min).max(1);
             if !time.is_zero() && time < shortest {
-                let (time, shortest) = (span_text(time), span_text(shortest));
+                let time = span_text(time);
+                let shortest = span_text(shortest);
                 let release = self.release;
                 let what = format!("{name} is {time}; release {release} takes {shortest} at least");
                 let note = self.note(name, span, what);

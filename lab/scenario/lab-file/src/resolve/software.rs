@@ -252,7 +252,8 @@ pub(super) fn of_resource(
 
 fn overlap(one: &Port, other: &Port) -> bool {
     let is_same_protocol = one.is_udp == other.is_udp;
-    let (one, other) = (one.host, other.host);
+    let one = one.host;
+    let other = other.host;
     let is_any = one.ip().is_unspecified() || other.ip().is_unspecified();
     is_same_protocol && one.port() == other.port() && (is_any || one.ip() == other.ip())
 }
@@ -275,7 +276,8 @@ fn variables(
 ) -> BTreeMap<String, String> {
     let mut variables = BTreeMap::new();
     for entry in pairs.iter().flat_map(|it| &it.entries) {
-        let (name, value) = (&entry.name, &entry.value.value.0);
+        let name = &entry.name;
+        let value = &entry.value.value.0;
         if name.is_empty() || name.contains(['=', '\0']) || value.contains('\0') {
             let message = format!("`{name}` is not a valid environment variable");
             decoder.sink.error(Rule::BadName, entry.span, message);

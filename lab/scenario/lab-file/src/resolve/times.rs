@@ -57,7 +57,8 @@ pub(super) fn assumed(file: &LabFile, decoder: &mut Decoder<'_>) -> AssumedTimes
 }
 
 fn regroup(given: &RegroupSpec, decoder: &mut Decoder<'_>) -> Regroup {
-    let (ms, s) = (Duration::from_millis, Duration::from_secs);
+    let ms = Duration::from_millis;
+    let s = Duration::from_secs;
     whole_seconds("`opening`", &given.opening, decoder);
     whole_seconds("`stage`", &given.stage, decoder);
     within(

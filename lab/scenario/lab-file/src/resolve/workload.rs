@@ -272,7 +272,8 @@ fn check_verify(spec: &WorkloadSpec, kind: WorkloadKind, decoder: &mut Decoder<'
         let kinds = keyword.value.kinds();
         if !kinds.contains(&kind) {
             let kinds: Vec<&str> = kinds.iter().map(|it| it.label()).collect();
-            let (keyword, own) = (keyword.value.label(), kinds.join(", "));
+            let keyword = keyword.value.label();
+            let own = kinds.join(", ");
             let message = format!("`{keyword}` applies only to workloads of kind {own}");
             let span = spec.verify.as_ref().map_or(spec.span, |it| it.span);
             decoder.sink.error(Rule::NoEffect, span, message);

@@ -88,7 +88,8 @@ fn parts_of_labs_need_no_more_than_they_have() {
 #[test]
 fn structural_mistakes_are_refused_and_others_are_left_to_check() {
     let validator = validator();
-    let (mut refused, mut accepted) = (0, 0);
+    let mut refused = 0;
+    let mut accepted = 0;
     for (name, text) in files("fixtures/labs/bad") {
         let header = text.lines().next().unwrap_or_default();
         let problems = match header.split_once("; schema ") {

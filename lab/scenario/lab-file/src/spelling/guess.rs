@@ -43,7 +43,8 @@ pub(crate) fn meant<'k>(word: &str, known: &[&'k str]) -> Option<&'k str> {
 
 /// Finds the `known` word that is a synonym of `word`, or one typo away from it.
 pub(crate) fn surely_meant<'k>(word: &str, known: &[&'k str]) -> Option<&'k str> {
-    let (typed, known) = (letters(word), known.iter().copied());
+    let typed = letters(word);
+    let known = known.iter().copied();
     let mut meanings = OTHER_WORDS
         .iter()
         .filter(|(_, others)| others.contains(&&*typed));

@@ -108,7 +108,8 @@ impl Node {
 
     /// Returns a scalar with this text and the span of `self`.
     pub(crate) fn with_text(&self, text: &str) -> Self {
-        let (text, quoted) = (text.to_owned(), false);
+        let text = text.to_owned();
+        let quoted = false;
         let value = Value::Scalar { text, quoted };
         Self { value, ..*self }
     }

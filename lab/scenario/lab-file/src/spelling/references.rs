@@ -65,7 +65,8 @@ pub(crate) fn complete_volumes(file: &mut LabFile) {
         let resources = role.value.resources.iter().flat_map(|it| &it.entries);
         for it in resources.filter(|it| it.value.of_type() == Some(&ResourceType::SharedVolume)) {
             for name in BTreeSet::from([role.name.clone(), it.name.clone()]) {
-                let (group, resource) = (Some(role.name.clone()), it.name.clone());
+                let group = Some(role.name.clone());
+                let resource = it.name.clone();
                 volumes
                     .entry(name)
                     .or_default()

@@ -124,7 +124,8 @@ fn visit_witnesses(root: &mut Node, visit: &mut dyn FnMut(&mut Node, bool)) {
 fn declare_share(root: &mut Node, path: &Node, name: &str, decoder: &mut Decoder<'_>) -> bool {
     let text = path.text().unwrap_or_default();
     let mut parts = text.split(['\\', '/']).filter(|it| !it.is_empty());
-    let (server, share) = (parts.next().unwrap_or_default(), parts.next());
+    let server = parts.next().unwrap_or_default();
+    let share = parts.next();
     let host = match (server.parse(), share) {
         (_, None) => Err(format!("`{text}` is not a valid share path")),
         (Ok(address), _) => at_address(root, address, decoder),

@@ -71,7 +71,8 @@ pub(super) fn respell_action(step: &mut Node) {
         step.rename("vm", "role");
     }
     if let Some(failback) = step.child_mut("failback") {
-        let (yes, is_by_policy) = (failback.with_text("true"), failback.is_word("policy"));
+        let yes = failback.with_text("true");
+        let is_by_policy = failback.is_word("policy");
         if is_by_policy || failback.is_word("immediate") {
             failback.clone_from(&yes);
         }

@@ -12,7 +12,8 @@ pub(crate) struct Vocabulary(&'static [(&'static str, &'static [&'static str])])
 impl Vocabulary {
     /// Returns the one `known` word that `word` is in any case and spacing, or else stands for.
     pub(crate) fn find<'k>(self, word: &str, known: &[&'k str]) -> Option<&'k str> {
-        let (typed, known) = (letters(word), known.iter().copied());
+        let typed = letters(word);
+        let known = known.iter().copied();
         // A sign has a meaning of its own, as in `+scenario` or `!online`.
         let known = known.filter(|it| signs(it).eq(signs(word)));
         let stands_for = |ours: &&str| {

@@ -24,7 +24,8 @@ fn read_duration(text: &str) -> Result<Duration, Problem> {
     let Some(at) = text.find(['*', '/']) else {
         return read_plain_duration(text);
     };
-    let (span, rest) = (text[..at].trim_end(), text[at + 1..].trim_start());
+    let span = text[..at].trim_end();
+    let rest = text[at + 1..].trim_start();
     let span = read_plain_duration(span)?;
     let factor = rest.parse::<u32>().ok();
     let factor = factor.filter(|it| (1..=FACTOR_MAX).contains(it));

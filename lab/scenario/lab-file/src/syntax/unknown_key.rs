@@ -89,7 +89,9 @@ impl Decoder<'_> {
             self.sink.error(Rule::UnknownKey, key.span, message);
             return None;
         }
-        let (text, names, words) = (key.text.as_str(), known.names(), known.words());
+        let text = key.text.as_str();
+        let names = known.names();
+        let words = known.words();
         let all: Vec<&str> = words.iter().chain(&names).map(String::as_str).collect();
         let is_sure = spelling::surely_meant(text, &all).is_some();
         let place = (!is_sure).then(|| self.place_of(text, known)).flatten();
@@ -167,7 +169,8 @@ impl Decoder<'_> {
         let Some(first) = first.text().filter(|_| is_bare && !first.is_null()) else {
             return false;
         };
-        let (owner, word) = (&owner.text, &key.text);
+        let owner = &owner.text;
+        let word = &key.text;
         let advice = match owner.as_str() {
             "depends" => format!("join the names with `and`: `depends: {first} and {word}`"),
             _ => format!("write a list as `{owner}: [{first}, {word}]`, and a text in quotes"),

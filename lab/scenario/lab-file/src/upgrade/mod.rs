@@ -162,7 +162,8 @@ impl Checked {
     /// Returns the line that tells the user of an upgrade; `None` if there was none.
     #[must_use]
     pub fn upgrade_note(&self) -> Option<String> {
-        let (file, from) = (self.source.name(), self.upgrade.as_ref()?.from);
+        let file = self.source.name();
+        let from = self.upgrade.as_ref()?.from;
         let then = match self.is_good() {
             true => "its results may differ, and `looksalive check --fix` upgrades the file",
             false => "see \"Old lab files\" in the manual if an error is new",

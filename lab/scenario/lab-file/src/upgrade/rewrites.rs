@@ -74,7 +74,8 @@ pub(super) fn of_lab(
     root: &Node,
     trial: &OldLab,
 ) -> Vec<(Span, Edit)> {
-    let (OldLab { file, lab, .. }, mut edits) = (trial, Edits::of(source, root));
+    let OldLab { file, lab, .. } = trial;
+    let mut edits = Edits::of(source, root);
     edits.check_before_nested_steps(root);
     if version < 5 {
         if file.times.as_ref().is_none_or(|it| it.boot.is_none()) {
@@ -115,8 +116,9 @@ struct Edits<'t> {
 
 impl<'t> Edits<'t> {
     fn of(source: &'t Source, root: &'t Node) -> Self {
-        let (mut mappings, mut values, mut steps) =
-            (BTreeMap::new(), BTreeMap::new(), BTreeMap::new());
+        let mut mappings = BTreeMap::new();
+        let mut values = BTreeMap::new();
+        let mut steps = BTreeMap::new();
         root.walk(&mut |node| {
             if !node.entries().is_empty() {
                 mappings.insert(node.span.start, node);
@@ -143,10 +145,8 @@ impl<'t> Edits<'t> {
 
     /// Notes an edit once, although ranges, aliases and `for-each` make several objects of a text.
     fn push(&mut self, node: &Node, edit: Edit) {
-        let (own, edit) = (
-            self.all.entry(node.span.start).or_default(),
-            (node.span, edit),
-        );
+        let own = self.all.entry(node.span.start).or_default();
+        let edit = (node.span, edit);
         if !own.contains(&edit) {
             own.push(edit);
         }
@@ -247,7 +247,8 @@ impl<'t> Edits<'t> {
             .iter()
             .filter(|it| !lab.cluster.members.contains(&it.name))
         {
-            let (software, boot) = (&node.software, &node.software.boot);
+            let software = &node.software;
+            let boot = &node.software.boot;
             let has_image = software.image.is_some() || software.build.is_some();
             if has_image && boot.entrypoint.is_none() && boot.cmd.is_none() {
                 self.add(self.find(&self.values, node.position), "entrypoint", "[]");

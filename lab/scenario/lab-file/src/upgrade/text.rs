@@ -146,13 +146,15 @@ impl<'t> Mapping<'t> {
             Edit::Swap { steps, expect } => {
                 // A comment above a later key goes with it.
                 let with_comment = |at: usize| {
-                    let (own, before) = (range(at)?, at.checked_sub(1).and_then(range));
+                    let own = range(at)?;
+                    let before = at.checked_sub(1).and_then(range);
                     let gap = before.filter(|_| matches!(self.style, Style::Block(_)));
                     let gap = gap.map_or(own.start, |it| it.end)..own.start;
                     let comment = self.text.get(gap.clone())?.find('#');
                     Some(comment.map_or(own.start, |it| gap.start + it)..own.end)
                 };
-                let (steps, expect) = (with_comment(index(steps)?)?, with_comment(index(expect)?)?);
+                let steps = with_comment(index(steps)?)?;
+                let expect = with_comment(index(expect)?)?;
                 let mut take = |it: &Range<usize>| {
                     let within = pending.extract_if(it.start..=it.end, |_, _| true);
                     part(
@@ -161,11 +163,13 @@ impl<'t> Mapping<'t> {
                         within.flat_map(|(_, replacements)| replacements),
                     )
                 };
-                let (first, second) = (take(&expect)?, take(&steps)?);
+                let first = take(&expect)?;
+                let second = take(&steps)?;
                 vec![(steps, first), (expect, second)]
             }
             Edit::Remove(key) => {
-                let (at, own) = (index(key)?, range(index(key)?)?);
+                let at = index(key)?;
+                let own = range(index(key)?)?;
                 vec![
                     match (at.checked_sub(1).and_then(range), range(at + 1), self.style) {
                         (Some(_), _, Style::Block(indent)) => (
@@ -188,7 +192,8 @@ impl<'t> Mapping<'t> {
                     _ => None,
                 };
                 let end = last.or(self.entries.last()).map(|(_, range)| range.end);
-                let (start, entry) = (self.span.start, format!("{key}: {value}"));
+                let start = self.span.start;
+                let entry = format!("{key}: {value}");
                 let insert = |at: usize, text: String| (at..at, text);
                 match (self.style, end) {
                     (_, None) => vec![insert(start + 1, format!(" {entry} "))],

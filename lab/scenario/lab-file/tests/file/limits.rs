@@ -24,7 +24,8 @@ fn assert_refused(rest: &str, limit: &str) {
 
 #[test]
 fn a_variable_that_is_too_long_is_not_filled_in() {
-    let (value, uses) = ("x".repeat(200_000), "${var.v}".repeat(30_000));
+    let value = "x".repeat(200_000);
+    let uses = "${var.v}".repeat(30_000);
     let rest = format!("vars: {{ v: {{ default: {value} }} }}\nabout: \"{uses}\"");
     assert_eq!(messages(&rest), ["the value is longer than 256 bytes"]);
 }

@@ -148,20 +148,16 @@ fn actions_and_shutdowns_return_at_once() {
 
 #[test]
 fn an_expectation_stays_before_the_steps_above_it() {
-    let (steps, expect) = (
-        "steps: # first\n    - fault: { node: n1, do: crash }",
-        "expect: { node: n2, is: down, within: 1m",
-    );
+    let steps = "steps: # first\n    - fault: { node: n1, do: crash }";
+    let expect = "expect: { node: n2, is: down, within: 1m";
     assert_steps(
         4,
         &format!(
             "- <{steps}|# Why.\n  {expect}, once: true }}>\n  <# Why.\n  {expect} }}|{steps}>\n"
         ),
     );
-    let (steps, expect) = (
-        "parallel: [fault: { node: n1, do: crash }]",
-        "expect: [{ node: n1, is: up }]",
-    );
+    let steps = "parallel: [fault: { node: n1, do: crash }]";
+    let expect = "expect: [{ node: n1, is: up }]";
     assert_steps(
         5,
         &format!("- {{ <{steps}|{expect}>, name: a, <{expect}|{steps}> }}\n"),

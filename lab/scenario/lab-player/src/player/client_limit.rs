@@ -150,7 +150,8 @@ impl ClientLimits {
         expectation: &Expectation,
         early: Option<&Early>,
     ) -> bool {
-        let (now, timing) = (testbed.now(), expectation.timing);
+        let now = testbed.now();
+        let timing = expectation.timing;
         let Claim::Workload {
             name,
             pause_min,

@@ -104,7 +104,8 @@ impl Downtime {
 
     /// Checks every role now.
     pub fn check(&mut self, world: &dyn Backend) {
-        let (now, model) = (world.now(), &world.plan.model);
+        let now = world.now();
+        let model = &world.plan.model;
         self.checked_at = now;
         self.checked_changes = world.changes;
         let counts_offline = self.counts_offline;

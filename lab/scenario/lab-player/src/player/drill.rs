@@ -144,7 +144,8 @@ pub(super) fn burst(
     if let Some(why) = testbed.certain_failure() {
         return Err(Decision::failed(why));
     }
-    let (now, lasts) = (testbed.now(), lasts + testbed.write_latency());
+    let now = testbed.now();
+    let lasts = lasts + testbed.write_latency();
     for record in &mut testbed.clients {
         record.begin_round(now);
     }

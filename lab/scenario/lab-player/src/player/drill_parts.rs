@@ -88,7 +88,8 @@ impl DrillProgress {
         };
         let mut machines = applications.failed_machines();
         if machines.is_empty() {
-            let (names, servers) = (&target.plan().names, servers.into_iter().flatten());
+            let names = &target.plan().names;
+            let servers = servers.into_iter().flatten();
             machines.extend(servers.map(|station| names.of_machine(station.0.into())));
         }
         let lost = applications.lost_files().iter();

@@ -64,7 +64,8 @@ impl Early {
     }
 
     fn check_deadline(&mut self, testbed: &mut Testbed<'_>) {
-        let (timing, now) = (self.watch.expectation().timing, testbed.target.now());
+        let timing = self.watch.expectation().timing;
+        let now = testbed.target.now();
         let is_once = timing.mode == Mode::Once && timing.held_for.is_none();
         let passed = self.limit().filter(|it| *it <= now);
         let is_open = matches!(
@@ -149,7 +150,9 @@ impl EarlyWatches {
         if testbed.can_evaluate(&expectation.claim).is_err() {
             return;
         }
-        let (began, clock, mut watched) = (testbed.now(), expectation.clock, expectation.clone());
+        let began = testbed.now();
+        let clock = expectation.clock;
+        let mut watched = expectation.clone();
         let covers_action = clock == ClockStart::Step && watched.timing.is_throughout();
         // The time of `for` begins to run when the action has ended.
         watched.timing.always |= covers_action;

@@ -157,10 +157,8 @@ impl Move<'_> {
             online: clock.lap(online),
             ready: clock.lap(ready),
         };
-        let (names, total) = (
-            &self.plan.names,
-            end.map(|at| Millis::from(at.since(start))),
-        );
+        let names = &self.plan.names;
+        let total = end.map(|at| Millis::from(at.since(start)));
         Failover {
             group: names.of_group(self.group),
             from: names.of_node(self.from),

@@ -35,7 +35,8 @@ pub(super) struct Member<'a> {
 
 /// Grades the answer to a question whose answer the lab file gives in words.
 pub(super) fn words(given: &str, answer: &str, question: &str, options: &[String]) -> Option<bool> {
-    let (given_answer, right) = (terms(given), terms(answer));
+    let given_answer = terms(given);
+    let right = terms(answer);
     if given.trim().eq_ignore_ascii_case(answer.trim())
         || (given_answer == right && !given_answer.is_empty())
     {

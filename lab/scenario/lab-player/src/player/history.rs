@@ -205,7 +205,8 @@ impl History {
 
     /// Ends the lab at once, and reports the run.
     pub fn report(mut self, session: &mut Session) -> RunReport {
-        let (lab, seed) = (session.lab().clone(), self.seed);
+        let lab = session.lab().clone();
+        let seed = self.seed;
         let mut target = Emulated(session);
         let mut player = Player::new(&mut target);
         self.exchange(&mut player);

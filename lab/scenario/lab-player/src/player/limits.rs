@@ -90,7 +90,8 @@ fn too_big(lab: &Lab, world: &dyn Backend) -> Option<String> {
     match world.node_memory() {
         Err(why) => Some(why.to_string()),
         Ok(held) if held > most => {
-            let (held, most) = (mib(held), mib(most));
+            let held = mib(held);
+            let most = mib(most);
             Some(format!("a node has held {held} MiB, not {most} MiB"))
         }
         Ok(_) => None,
@@ -132,7 +133,8 @@ fn measures(failover: &Failover, outage: &RoleOutage) -> bool {
     let Some(end) = outage.period.to else {
         return false;
     };
-    let (start, end) = (Millis::from(outage.period.from).0, Millis::from(end).0);
+    let start = Millis::from(outage.period.from).0;
+    let end = Millis::from(end).0;
     let slack = 2.0 * Millis::from(RESOLUTION).0;
     let is_over = |took: Millis| (failover.at.0 + took.0 - end).abs() <= slack;
     failover.group == outage.role

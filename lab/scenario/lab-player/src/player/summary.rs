@@ -237,7 +237,8 @@ impl Played {
 
     /// Builds the report without the steps, the verdict and the checkers' violations.
     fn report_so_far(&self, world: &dyn Backend, lab: &Lab, seed: u64) -> RunReport {
-        let (entries, plan) = (world.log.entries(), &world.plan);
+        let entries = world.log.entries();
+        let plan = &world.plan;
         let failovers = failover::breakdown(entries, plan);
         let mut violations = limits::exceeded(lab, &failovers, &self.outages, world);
         violations.extend(self.clients.iter().flat_map(|it| it.broken(&self.clients)));

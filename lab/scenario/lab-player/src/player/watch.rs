@@ -357,7 +357,8 @@ impl Watch {
                 false => Evidence::Own,
             };
         }
-        let (since, timing) = (self.holds_since().unwrap_or(now), self.expectation.timing);
+        let since = self.holds_since().unwrap_or(now);
+        let timing = self.expectation.timing;
         self.state = State::Holding(since);
         if timing.always || now < since + timing.held_for.unwrap_or_default() {
             return false;
@@ -396,7 +397,8 @@ impl Watch {
     /// Fails a command that has succeeded only after `within`. The last run starts at the end of
     /// `within`, and may take up to [`LAST_RUN`].
     fn check_in_time(&self, target: &dyn ClusterUnderTest) -> Found {
-        let (now, within) = (target.now(), self.expectation.timing.within);
+        let now = target.now();
+        let within = self.expectation.timing.within;
         let is_late = now > self.first_by() + LAST_RUN + target.lateness();
         if let Some(within) = within
             && is_late

@@ -92,7 +92,8 @@ impl Standard {
 
     /// Gives the roles and resources of a copy the names that the ticket's test uses.
     pub(super) fn restore_names(&self, copy: &mut Session) {
-        let (mut groups, mut resources) = (Vec::new(), Vec::new());
+        let mut groups = Vec::new();
+        let mut resources = Vec::new();
         for provider in Provider::all(&self.services, &copy.world().plan) {
             groups.push((provider.role, provider.service.name.clone()));
             resources.extend(
@@ -142,14 +143,17 @@ impl Standard {
     /// resource or a service. The ticket's test does not show it, since its steps may mend it.
     pub(super) fn left_undone(&self, copy: &mut Session) -> Option<String> {
         settle(copy);
-        let (own, repaired) = (copy.observe(), self.repaired().observe());
-        let (plan, members) = (&copy.world().plan, members(copy)?);
+        let own = copy.observe();
+        let repaired = self.repaired().observe();
+        let plan = &copy.world().plan;
+        let members = members(copy)?;
         let is_up = |seen: &NodeSeen| seen.quorate && seen.state == NodeState::Up;
         let node = own.nodes.iter().find(|(node, seen)| {
             members.contains(**node) && !is_up(seen) && repaired.nodes.get(node).is_some_and(is_up)
         });
         if let Some((node, seen)) = node {
-            let (name, state) = (plan.names.of_node(*node), seen.state.label());
+            let name = plan.names.of_node(*node);
+            let state = seen.state.label();
             return Some(format!("the nodes are up: {name} is {state}"));
         }
         let state = |seen: &Observation, id| seen.resources.get(&id)?.state();

@@ -170,7 +170,8 @@ impl Caller {
         let (reads, writes) = self.mix;
         let all = u64::from(reads) + u64::from(writes);
         let is_write = self.rng.below(all.max(1)) >= u64::from(reads);
-        let (object, name) = (self.object.clone(), PROPERTY.to_owned());
+        let object = self.object.clone();
+        let name = PROPERTY.to_owned();
         let (command, writes) = if is_write {
             // The lab's count of requests makes the value differ from those of other tools too.
             let count = u32::try_from(requests::count(backend)).unwrap_or(u32::MAX);

@@ -34,7 +34,8 @@ pub(super) fn explained(
     steps: &[Disruption],
     backend: &dyn Backend,
 ) -> Vec<Explained> {
-    let (log, plan) = (backend.log.entries(), &backend.plan);
+    let log = backend.log.entries();
+    let plan = &backend.plan;
     let explain = |it| Explained {
         cause: cause::of(it, (log, plan), steps).map(|cause| cause.step.clone()),
         failover: it.named(plan),
@@ -82,7 +83,8 @@ fn nothing_at_risk(
     failovers: &Failovers,
     backend: &dyn Backend,
 ) -> Option<String> {
-    let (plan, applications) = (&backend.plan, backend.applications()?);
+    let plan = &backend.plan;
+    let applications = backend.applications()?;
     let is_exposed = |disk| applications.has_dropped_cache(disk) || has_torn(disk, backend);
     let disks_of = |role| {
         roles::mounted_disks(plan, role)
@@ -136,10 +138,8 @@ fn own_disks_untested(
             .acknowledged_within(Timestamp::ZERO..until)
             .map(|it| it.start - FILE_TIME_LAG)
     };
-    let (first, last) = (
-        writes(Timestamp::NEVER).next()?,
-        writes(Timestamp::NEVER).last()?,
-    );
+    let first = writes(Timestamp::NEVER).next()?;
+    let last = writes(Timestamp::NEVER).last()?;
     let is_exposed = files.losses.iter().any(|loss| {
         writes(loss.at)
             .last()
@@ -203,8 +203,10 @@ fn unused_disk(
     role: GroupId,
     backend: &dyn Backend,
 ) -> Option<String> {
-    let (plan, applications) = (&backend.plan, backend.applications()?);
-    let (disks, name) = (roles::mounted_disks(plan, role), plan.names.of_group(role));
+    let plan = &backend.plan;
+    let applications = backend.applications()?;
+    let disks = roles::mounted_disks(plan, role);
+    let name = plan.names.of_group(role);
     let mut changes = Vec::new();
     for (disk, path) in &disks {
         let of_disk = applications.file_changes(*disk);

@@ -139,7 +139,8 @@ impl Failovers {
 
     fn read(&mut self, entries: &[Entry], plan: &Plan) -> Option<Timestamp> {
         let first = std::mem::replace(&mut self.read, entries.len());
-        let (new, mut latest) = (entries.get(first..).filter(|_| !self.is_paused)?, None);
+        let new = entries.get(first..).filter(|_| !self.is_paused)?;
+        let mut latest = None;
         for (place, entry) in (first..).zip(new) {
             for (id, role) in &mut self.roles {
                 let Some(failover) = role.read(*id, (place, entry), plan) else {
@@ -155,7 +156,8 @@ impl Failovers {
 
     /// Returns the part of a period in which the programs of a role had finished starting.
     pub(super) fn after_start(&self, role: GroupId, period: &Period<'_>) -> Range<Timestamp> {
-        let (time, role) = (period.time(), self.roles.get(&role));
+        let time = period.time();
+        let role = self.roles.get(&role);
         let mut online = role.into_iter().flat_map(|it| &it.online);
         online
             .rfind(|it| time.contains(it))

@@ -67,7 +67,8 @@ impl Suspects<'_> {
     }
 
     fn range(self, range: &[Lost<'_>]) -> Option<LostWrites> {
-        let (first, last) = (range.first()?, range.last()?);
+        let first = range.first()?;
+        let last = range.last()?;
         let earlier = &self.steps[..self.steps.partition_point(|it| it.at < first.started)];
         let later = &self.steps[self.steps_before(first)..];
         let failover = self.suspect(first).ok();

@@ -80,7 +80,8 @@ impl Record {
         if latest == Some(Obstacle::NoProbePort) && outage.end >= self.last {
             return latest;
         }
-        let (mut parts, mut end) = (BTreeMap::<_, Duration>::new(), outage.end);
+        let mut parts = BTreeMap::<_, Duration>::new();
+        let mut end = outage.end;
         let before = &self.obstacles[..self.obstacles.partition_point(|it| it.at < end)];
         for &Obstructed { at, obstacle } in before.iter().rev() {
             *parts.entry(obstacle).or_default() += end.since(at.max(outage.start));

@@ -25,10 +25,8 @@ fn disks(backend: &dyn Backend, service: ResourceId) -> Vec<&ReplicatedDisk> {
     if backend.plan.products.replicated.is_empty() {
         return Vec::new();
     }
-    let (products, all) = (
-        backend.outside.products(),
-        backend.plan.written_disks(service),
-    );
+    let products = backend.outside.products();
+    let all = backend.plan.written_disks(service);
     all.iter()
         .filter_map(|it| products.replicated_disk(*it))
         .collect()

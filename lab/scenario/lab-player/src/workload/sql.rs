@@ -45,7 +45,8 @@ impl SqlClient {
 
     /// Commits a write on a node; returns the time that its disks take.
     fn commit(&mut self, backend: &dyn Backend, node: NodeId) -> Option<Duration> {
-        let (at, paths) = (backend.now(), &backend.disk_paths);
+        let at = backend.now();
+        let paths = &backend.disk_paths;
         if let Some(group) = backend.outside.products().availability_group(self.server) {
             self.commits.push(group.commit(node, at)?);
             return Some(Duration::ZERO);

@@ -100,7 +100,8 @@ impl Record {
             let parts = [(outage.start, earlier.last().map(|it| it.obstacle))].into_iter();
             let parts = parts.chain(later.map(|it| (it.at, Some(it.obstacle))));
             parts.map(move |(at, why)| {
-                let (since, why) = (outage.start.into(), why.map(super::Obstacle::now));
+                let since = outage.start.into();
+                let why = why.map(super::Obstacle::now);
                 (at, ClientState::Waiting { since, why })
             })
         })

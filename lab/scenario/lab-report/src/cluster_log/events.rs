@@ -72,7 +72,8 @@ pub(super) fn system(routes: &Routes<'_>, id: u16, notice: &Notice) -> String {
         _ => subject::of(plan, notice),
     };
     let [resource, kind, mut role] = describe(plan, resource);
-    let (mut node, mut network) = (routes.me, None);
+    let mut node = routes.me;
+    let mut network = None;
     match *notice {
         Notice::GroupIncomplete { group } | Notice::FailoversExhausted { group } => {
             role = plan.names.of_group(group);
@@ -106,7 +107,8 @@ pub(super) fn system(routes: &Routes<'_>, id: u16, notice: &Notice) -> String {
 
 /// Returns the events of the Operational log for a notice of `routes.me`, each as id and text.
 pub(super) fn operational(routes: &Routes<'_>, notice: &Notice) -> Vec<(u16, String)> {
-    let (plan, names) = (routes.plan, &routes.plan.names);
+    let plan = routes.plan;
+    let names = &routes.plan.names;
     let route = |network, peer| {
         let [local, remote] = routes.ends(network, peer);
         format!("UDP connection from local endpoint {local} to remote endpoint {remote}")

@@ -64,7 +64,8 @@ impl<'a> Phrases<'a> {
     }
 
     fn of_membership(&mut self, notice: &Notice) -> Vec<(Component, String)> {
-        let (me, members) = (self.me.number(), numbers(self.view.1));
+        let me = self.me.number();
+        let members = numbers(self.view.1);
         match *notice {
             Notice::ViewInstalled { view, members } => self.new_view((view.epoch, members)),
             Notice::Regroup {
@@ -129,11 +130,10 @@ impl<'a> Phrases<'a> {
     }
 
     fn new_view(&mut self, new: (u64, NodeSet)) -> Vec<(Component, String)> {
-        let (me, old) = (self.me.number(), std::mem::replace(&mut self.view, new));
-        let (joiners, downers) = (
-            numbers(new.1.difference(old.1)),
-            numbers(old.1.difference(new.1)),
-        );
+        let me = self.me.number();
+        let old = std::mem::replace(&mut self.view, new);
+        let joiners = numbers(new.1.difference(old.1));
+        let downers = numbers(old.1.difference(new.1));
         let downed = (!old.1.difference(new.1).is_empty())
             .then(|| (Rcm, format!("Handling downed nodes {downers}")));
         let [new, old] = [new, old].map(|(epoch, members)| format!("{epoch}{}", numbers(members)));
@@ -171,7 +171,8 @@ impl<'a> Phrases<'a> {
                 entry,
                 waited,
             } => {
-                let (name, call) = (self.name(resource), entry.label().to_uppercase());
+                let name = self.name(resource);
+                let call = entry.label().to_uppercase();
                 let late = format!(
                     "timed out by {} milliseconds for resource '{name}'.",
                     waited.as_millis()
@@ -245,7 +246,8 @@ impl<'a> Phrases<'a> {
         (from, to): (NodeId, NodeId),
         cause: StateChangeCause,
     ) -> Vec<(Component, String)> {
-        let (names, count) = (&self.plan.names, self.failovers.entry(group).or_default());
+        let names = &self.plan.names;
+        let count = self.failovers.entry(group).or_default();
         *count += u32::from(cause == StateChangeCause::Failover);
         // After the loss of a node, Windows logs the new owner as both the source and the target of
         // the move.

@@ -21,7 +21,8 @@ impl Routes<'_> {
         if !self.plan.generation.has(Feature::LogLevels) {
             return self.row_of_2003(notice).into_iter().collect();
         }
-        let (me, names) = (self.me.number(), &self.plan.names);
+        let me = self.me.number();
+        let names = &self.plan.names;
         match *notice {
             Notice::Diagnostic {
                 step: Diagnostic::HeartbeatsMissed { network, peer, .. },
@@ -34,7 +35,8 @@ impl Routes<'_> {
             } => self.route_lost(network, peer, last_heard, missed),
             Notice::RouteUp { network, peer } => {
                 let [local, remote] = self.ends(network, peer);
-                let (peer, network) = (names.of_node(peer), names.of_network(network));
+                let peer = names.of_node(peer);
+                let network = names.of_network(network);
                 let reachable = format!("remote {peer} is reachable over {network}");
                 let marking = format!("Marking Route from {local} to {remote} as up");
                 vec![(Netftapi, reachable), (Im, marking)]
@@ -66,7 +68,8 @@ impl Routes<'_> {
                 up: false,
             } => {
                 let names = &self.plan.names;
-                let (peer, network) = (names.of_node(peer), names.of_network(network));
+                let peer = names.of_node(peer);
+                let network = names.of_network(network);
                 let interface = format!("interface (node: {peer}, network: {network})");
                 Some((Nm, format!("Communication was lost with {interface}")))
             }
@@ -76,7 +79,8 @@ impl Routes<'_> {
     }
 
     fn warning(&self, network: NetworkId, peer: NodeId) -> Vec<(Component, String)> {
-        let ([local, remote], release) = (self.ends(network, peer), self.plan.generation);
+        let [local, remote] = self.ends(network, peer);
+        let release = self.plan.generation;
         let count = match release.has(Feature::ProportionalHeartbeatWarning) {
             true => "two-fifth",
             false => "two",
@@ -98,8 +102,10 @@ impl Routes<'_> {
         heard: Timestamp,
         missed: u32,
     ) -> Vec<(Component, String)> {
-        let ([local, remote], names) = (self.ends(network, peer), &self.plan.names);
-        let (peer, network) = (names.of_node(peer), names.of_network(network));
+        let [local, remote] = self.ends(network, peer);
+        let names = &self.plan.names;
+        let peer = names.of_node(peer);
+        let network = names.of_network(network);
         let heard = WallTime(self.start.0 + heard.as_millis());
         let history = format!("last reply at {heard}, then {missed} heartbeats without one");
         let signal = format!("Signaled NetftRemoteUnreachable event, from {local} to {remote}");
@@ -116,7 +122,8 @@ impl Routes<'_> {
     }
 
     fn peer_lost(&self, peer: NodeId) -> Vec<(Component, String)> {
-        let (me, name) = (self.me.number(), self.plan.names.of_node(peer));
+        let me = self.me.number();
+        let name = self.plan.names.of_node(peer);
         let peer = peer.number();
         let route = format!("(virtual) local fe80::{me:x}:~0~ to remote fe80::{peer:x}:~0~");
         let broken = format!("Node {me}: Connection to Node {peer} is broken");

@@ -66,7 +66,8 @@ pub(super) fn sections(plan: &Plan, node: NodeId, entries: &[Entry], start: Wall
 }
 
 fn head(plan: &Plan, node: NodeId, now: WallTime) -> Vec<String> {
-    let (name, number) = (plan.names.of_node(node), node.number());
+    let name = plan.names.of_node(node);
+    let number = node.number();
     vec![
         format!("Build Number {}", plan.generation.build()),
         format!("Current node: name ({name}) id ({number})"),
@@ -78,9 +79,11 @@ fn head(plan: &Plan, node: NodeId, now: WallTime) -> Vec<String> {
 }
 
 fn tables(plan: &Plan) -> [(&'static str, Vec<String>); 8] {
-    let (names, model) = (&plan.names, &plan.model);
+    let names = &plan.names;
+    let model = &plan.model;
     let resources = model.resources.iter().map(|(id, it)| {
-        let (kind, group) = (it.type_name().to_owned(), names.of_group(it.group));
+        let kind = it.type_name().to_owned();
+        let group = names.of_group(it.group);
         [id.0.to_string(), it.name.clone(), kind, group]
     });
     let groups = model.groups.keys().map(|id| {

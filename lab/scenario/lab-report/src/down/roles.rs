@@ -43,7 +43,8 @@ impl Roles<'_> {
     }
 
     fn of_group(&self, group: GroupId) -> Vec<Down> {
-        let (members, resources) = (self.observer.quorate(), || self.model.of_group(group));
+        let members = self.observer.quorate();
+        let resources = || self.model.of_group(group);
         let whole = |rule| {
             let object = Object::Role(group);
             vec![Down {

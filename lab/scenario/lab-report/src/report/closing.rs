@@ -107,7 +107,8 @@ impl fmt::Display for MeasuredLimit {
             return write!(f, ": not met in {limit:.1} s");
         };
         let word = if self.is_met() { "margin" } else { "missed by" };
-        let (measured, margin) = (measured.seconds(), margin.seconds().abs());
+        let measured = measured.seconds();
+        let margin = margin.seconds().abs();
         write!(f, ": {measured:.1} s of {limit:.1} s, {word} {margin:.1} s")
     }
 }

@@ -111,10 +111,8 @@ impl Display for CrashState {
             f.write_str(", during the first start (`first-start: false` leaves that out)")?;
         }
         for it in self.expected.iter().filter(|it| !it.required.is_empty()) {
-            let (name, last) = (
-                &it.workload,
-                it.required.0.last().map_or(0, |(_, last)| *last),
-            );
+            let name = &it.workload;
+            let last = it.required.0.last().map_or(0, |(_, last)| *last);
             match it.required.count() {
                 1 => write!(f, "\n{name} had write {last} acknowledged")?,
                 count => write!(

@@ -24,8 +24,11 @@ pub struct Exempted {
 
 impl std::fmt::Display for Exempted {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let (at, took) = (self.at.seconds(), self.took.seconds());
-        let (invariant, what, reason) = (self.invariant, &self.what, self.reason.label());
+        let at = self.at.seconds();
+        let took = self.took.seconds();
+        let invariant = self.invariant;
+        let what = &self.what;
+        let reason = self.reason.label();
         write!(
             f,
             "{invariant}: {what}, for {took:.3} s from {at:.3} s ({reason})"

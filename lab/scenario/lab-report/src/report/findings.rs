@@ -62,14 +62,14 @@ impl LateStop {
     fn of(parts: &[&Overlap], until: base::Timestamp, world: &dyn Backend) -> Option<Self> {
         // Two primary replicas matter more than two owners of their listener's address.
         let rank = |it: &&&Overlap| {
-            let (is_replica, length) = (it.checker == "one-primary-replica", it.length(until));
+            let is_replica = it.checker == "one-primary-replica";
+            let length = it.length(until);
             (is_replica, it.exempt.resource.is_some(), length)
         };
-        let (first, main) = (parts.first()?, parts.iter().max_by_key(rank)?);
-        let (node, what) = (
-            world.plan.names.of_node(main.exempt.late?),
-            &main.exempt.what,
-        );
+        let first = parts.first()?;
+        let main = parts.iter().max_by_key(rank)?;
+        let node = world.plan.names.of_node(main.exempt.late?);
+        let what = &main.exempt.what;
         let why = match main.exempt.reason {
             Reason::Lease => format!("the lease of {node} had not expired"),
             _ => format!("{node} was lost and had not stopped yet"),

@@ -161,7 +161,8 @@ impl Writes {
 
     /// Returns the lost writes in one line, if there are any.
     pub fn loss(&self) -> Option<String> {
-        let (lost, all) = (self.lost.filter(|it| *it > 0)?, self.acknowledged);
+        let lost = self.lost.filter(|it| *it > 0)?;
+        let all = self.acknowledged;
         let ranges: Ranges = self
             .lost_writes
             .iter()
@@ -214,10 +215,8 @@ impl Display for Writes {
 
 impl Display for LostWrites {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        let (numbers, from) = (
-            Ranges(vec![(self.first, self.last)]),
-            self.acknowledged_from,
-        );
+        let numbers = Ranges(vec![(self.first, self.last)]);
+        let from = self.acknowledged_from;
         let how = if self.was_acknowledged {
             "acknowledged"
         } else {
@@ -254,7 +253,10 @@ impl Display for LostWrites {
 
 impl Display for FailoverRef {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        let (group, from, to, at) = (&self.group, &self.from, &self.to, self.at.seconds());
+        let group = &self.group;
+        let from = &self.from;
+        let to = &self.to;
+        let at = self.at.seconds();
         match from == to {
             true => write!(f, "the restart of {group} on {to} at {at:.3} s"),
             false => write!(
@@ -267,7 +269,9 @@ impl Display for FailoverRef {
 
 impl Display for StepRef {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        let (text, place, at) = (&self.text, &self.place, self.at.seconds());
+        let text = &self.text;
+        let place = &self.place;
+        let at = self.at.seconds();
         write!(f, "`{text}` ({place}, at {at:.3} s)")
     }
 }

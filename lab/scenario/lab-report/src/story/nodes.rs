@@ -229,7 +229,8 @@ impl Nodes {
         }
         let silence = at.since(last_heard);
         let is_early = silence < plan.settings.heartbeat(node, peer).detection();
-        let (me, name) = (plan.names.of_node(node), plan.names.of_node(peer));
+        let me = plan.names.of_node(node);
+        let name = plan.names.of_node(peer);
         let is_new = self.started.get(&peer).is_some_and(|it| last_heard < *it);
         let why = match is_early && is_new {
             true => format!("{me} hears from a new cluster service there, so the old one is gone."),

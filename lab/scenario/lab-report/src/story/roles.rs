@@ -73,7 +73,8 @@ impl Roles {
                 cause,
             } => Some(self.moved(*group, (*from, *to), *cause, plan)),
             Notice::GroupState { group, state } => {
-                let (group_name, node) = (name(group), plan.names.of_node(node));
+                let group_name = name(group);
+                let node = plan.names.of_node(node);
                 match state {
                     GroupState::Online => {
                         let was_interrupted = self.interrupted.remove(group);
@@ -119,7 +120,8 @@ impl Roles {
         if from.is_none() || cause == StateChangeCause::Failover {
             self.interrupted.insert(group);
         }
-        let (name, to_name) = (plan.names.of_group(group), plan.names.of_node(to));
+        let name = plan.names.of_group(group);
+        let to_name = plan.names.of_node(to);
         let say = match from {
             None => format!("{name} starts on {to_name}."),
             Some(from) => {
@@ -142,7 +144,8 @@ fn of_resource(notice: &Notice, plan: &Plan) -> Option<Wording> {
     let name = |resource: &ResourceId| plan.names.of_resource(*resource);
     match notice {
         Notice::LostOwnerAwaited { group, node, span } => {
-            let (group, node) = (plan.names.of_group(*group), plan.names.of_node(*node));
+            let group = plan.names.of_group(*group);
+            let node = plan.names.of_node(*node);
             let why = format!(
                 "{node} might still be running it. This wait is a safety measure of \
                      looksalive; it has no source in Windows."

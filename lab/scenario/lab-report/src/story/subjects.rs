@@ -103,7 +103,9 @@ fn successor(name: &str) -> Option<String> {
     let is_digit = |it: char| it.is_ascii_digit();
     let head = name.trim_end_matches(|it| !is_digit(it));
     let stem = head.trim_end_matches(is_digit);
-    let (digits, tail) = (head.strip_prefix(stem)?, name.strip_prefix(head)?);
-    let (next, width) = (digits.parse::<u64>().ok()?.checked_add(1)?, digits.len());
+    let digits = head.strip_prefix(stem)?;
+    let tail = name.strip_prefix(head)?;
+    let next = digits.parse::<u64>().ok()?.checked_add(1)?;
+    let width = digits.len();
     Some(format!("{stem}{next:0width$}{tail}"))
 }

@@ -201,7 +201,8 @@ fn line(items: &[Numbered<Item>], removal: Option<u16>, plan: &Plan) -> Option<N
         value: last,
     } = items.last()?;
     let all = || items.iter().map(|it| &it.value);
-    let (mut sentence, mut names) = (last.sentence.clone(), None);
+    let mut sentence = last.sentence.clone();
+    let mut names = None;
     let lead = wait_lead(all());
     if let Some(form) = last
         .form
@@ -211,7 +212,8 @@ fn line(items: &[Numbered<Item>], removal: Option<u16>, plan: &Plan) -> Option<N
         let forms = || all().filter_map(|it| it.form.as_ref());
         let (subjects, list) = named(&sorted(forms().map(|it| it.subject)), plan);
         let places = sorted(forms().filter_map(|it| it.place.map(Subject::Node)));
-        let (lead, places) = (lead.unwrap_or_default(), named(&places, plan).0);
+        let lead = lead.unwrap_or_default();
+        let places = named(&places, plan).0;
         let since = match last.at.since(first.at) > ECHO {
             true => format!(
                 ", the first at {:.1} s",

@@ -226,7 +226,8 @@ fn summary_only_sentence(node: NodeId, notice: &Notice, plan: &Plan) -> Option<(
             to: ResourceState::Failed,
             ..
         } => {
-            let (resource, node) = (names.of_resource(resource), names.of_node(node));
+            let resource = names.of_resource(resource);
+            let node = names.of_node(node);
             let say = format!("{resource} fails on {node}.");
             Some((Source::Failure, plain(Topic::Group, say)))
         }

@@ -64,8 +64,10 @@ pub fn of(
     plan: &Plan,
     report: &RunReport,
 ) -> Vec<Line> {
-    let (mut nodes, mut waits) = (Nodes::default(), Waits::default());
-    let (mut selector, mut grouping) = (Selector::default(), Grouping::default());
+    let mut nodes = Nodes::default();
+    let mut waits = Waits::default();
+    let mut selector = Selector::default();
+    let mut grouping = Grouping::default();
     for (place, entry) in entries.iter().enumerate() {
         if entry.is_routine() {
             continue;
@@ -97,7 +99,9 @@ pub fn of(
 /// Returns the sentence for the longest wait that has ended within a period, with its setting.
 #[must_use]
 pub fn longest_wait(entries: &[Entry], plan: &Plan, period: Range<Timestamp>) -> Option<String> {
-    let (mut nodes, mut waits, mut all) = (Nodes::default(), Waits::default(), Vec::new());
+    let mut nodes = Nodes::default();
+    let mut waits = Waits::default();
+    let mut all = Vec::new();
     let entries = entries.iter().take_while(|it| it.at <= period.end);
     for entry in entries.filter(|it| !it.is_routine()) {
         nodes.note(entry);

@@ -34,7 +34,8 @@ impl Checked {
 
 impl Evaluator<'_> {
     pub(super) fn groups(&mut self, claim: &GroupClaim, checked: &mut Checked) -> Truth {
-        let (plan, start) = (self.view.plan(), checked.blocker.unwrap_or(GroupId(0)));
+        let plan = self.view.plan();
+        let start = checked.blocker.unwrap_or(GroupId(0));
         let is_local = !matches!(&claim.node, Some(NodeChange::Is(nodes)) if !is_fixed(nodes));
         let is_picked = |it: &GroupId| picks_group(plan, &claim.groups, *it);
         let touched = self
@@ -112,7 +113,8 @@ impl Evaluator<'_> {
         if let Some(owners) = claim.owners
             && !within(owners, owning.len())
         {
-            let (count, on) = (base::counted(owning.len(), "owner"), self.where_(owning));
+            let count = base::counted(owning.len(), "owner");
+            let on = self.where_(owning);
             return refuted(format!("{name} has {count}{on}"));
         }
         if let Some(wanted) = claim.failovers {
@@ -179,7 +181,8 @@ impl Evaluator<'_> {
         let names = &self.view.plan().names;
         let before = before.filter(|_| !matches!(change, NodeChange::Is(_)));
         let before = before.map(|it| format!(", before the {cause} by {}", names.of_node(it)));
-        let (owner, before) = (names.of_node(owner), before.unwrap_or_default());
+        let owner = names.of_node(owner);
+        let before = before.unwrap_or_default();
         refuted(format!("{name} is owned by {owner}{before}"))
     }
 

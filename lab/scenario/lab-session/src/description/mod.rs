@@ -64,7 +64,8 @@ pub fn snapshot(
     lab: &Lab,
     descriptions: &Descriptions<'_>,
 ) -> Option<Snapshot> {
-    let (all, plan) = (descriptions.objects(), &world.plan);
+    let all = descriptions.objects();
+    let plan = &world.plan;
     let mut groups = each(&all, |it| objects::group(world, it));
     let has_storage = world.functional_level().has(Feature::AvailableStorage);
     if has_storage && !groups.iter().any(|it| it.name == AVAILABLE_STORAGE) {

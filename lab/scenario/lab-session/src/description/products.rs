@@ -8,17 +8,17 @@ use lab_environment::products::Drive;
 use lab_plan::products::{Pool, Replica};
 
 pub(super) fn replicas(world: &dyn Backend, resource: ResourceId) -> Option<Vec<ReplicaInfo>> {
-    let (plan, products) = (&world.plan, world.outside.products());
+    let plan = &world.plan;
+    let products = world.outside.products();
     let model = products.availability_group(resource)?;
     let server = plan.products.sql.get(&resource)?;
     let info = |replica: &Replica| {
         // A replica in a failover cluster instance of SQL Server has several possible nodes. It is
         // listed once, on the node that runs the instance.
-        let (node, instance) = (replica.node, server.instances.get(&replica.node));
-        let (hosts, running) = (
-            server.hosts(node),
-            instance.and_then(|it| products.sql_host(*it)),
-        );
+        let node = replica.node;
+        let instance = server.instances.get(&replica.node);
+        let hosts = server.hosts(node);
+        let running = instance.and_then(|it| products.sql_host(*it));
         let shown = running.filter(|it| hosts.contains(*it)).or(hosts.first());
         let role = instance.and_then(|it| plan.model.resources.get(it));
         (shown == Some(node)).then(|| ReplicaInfo {
@@ -55,7 +55,8 @@ pub(super) fn guest(world: &dyn Backend, resource: ResourceId) -> Option<GuestIn
 }
 
 pub(super) fn pools(world: &dyn Backend) -> Vec<PoolInfo> {
-    let (plan, spaces) = (&world.plan, world.outside.products().spaces());
+    let plan = &world.plan;
+    let spaces = world.outside.products().spaces();
     let disk = |(id, copies): (&_, &u32)| VirtualDiskInfo {
         disk: plan.names.of_disk(*id),
         copies: *copies,

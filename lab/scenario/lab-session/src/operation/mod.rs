@@ -194,7 +194,8 @@ impl Underway {
             return false;
         };
         if world.now() >= *self.retry_at.get_or_insert(world.now() + RETRY_AFTER) {
-            let (node, command) = (asked.node, asked.command.clone());
+            let node = asked.node;
+            let command = asked.command.clone();
             let again = requests::call(world, node, command);
             self.requests = vec![again];
             self.left = [Part::Reply(again)].into();

@@ -148,7 +148,8 @@ impl ServiceWait {
     }
 
     fn joined(&mut self, world: &dyn Backend) -> Option<Outcome> {
-        let (now, run_state) = (world.now(), world.run_state(self.node));
+        let now = world.now();
+        let run_state = world.run_state(self.node);
         if run_state == RunState::Running && self.is_member(world) {
             return Some(Outcome::Succeeded);
         }
@@ -166,7 +167,8 @@ impl ServiceWait {
         if now < *self.join_by.get_or_insert(now + allowed) {
             return None;
         }
-        let (name, seconds) = (world.plan.names.of_node(self.node), allowed.as_secs());
+        let name = world.plan.names.of_node(self.node);
+        let seconds = allowed.as_secs();
         let reason = format!("{name} has not joined the cluster within {seconds} s");
         Some(Outcome::failed(code::TIMEOUT, reason))
     }

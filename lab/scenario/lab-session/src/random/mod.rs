@@ -68,7 +68,8 @@ impl<'a> Generator<'a> {
 
     /// Fills a template. Returns `None` if the lab has no object for one of its placeholders.
     pub fn fill(&mut self, template: &str) -> Option<String> {
-        let (mut text, mut rest) = (String::new(), template);
+        let mut text = String::new();
+        let mut rest = template;
         while let Some((before, after)) = rest.split_once('<') {
             let (alternatives, end) = alternatives(after)?;
             text += before;
@@ -158,7 +159,8 @@ impl<'a> Generator<'a> {
     fn bind_replica(&mut self) -> Option<()> {
         let groups: Vec<_> = self.plan.products.sql.iter().collect();
         let (resource, server) = *self.rng.pick(&groups)?;
-        let (names, node) = (&self.plan.names, self.rng.pick(&server.replicas)?.node);
+        let names = &self.plan.names;
+        let node = self.rng.pick(&server.replicas)?.node;
         let role = self.plan.model.resources.get(resource)?.group;
         self.bound.push(("replica", quote(&names.of_node(node))));
         self.bound.push(("sql-role", quote(&names.of_group(role))));
@@ -180,7 +182,9 @@ impl<'a> Generator<'a> {
 
     /// Lists the names that a placeholder can stand for.
     fn names(&self, word: &str) -> Vec<String> {
-        let (lab, plan, names) = (self.lab, self.plan, &self.plan.names);
+        let lab = self.lab;
+        let plan = self.plan;
+        let names = &self.plan.names;
         let nodes = |nodes: NodeSet| nodes.iter().map(|it| names.of_node(it)).collect();
         let disks = plan.disks.iter();
         let resources = |test: fn(&ResourceSettings) -> bool| {
@@ -252,7 +256,9 @@ fn program_type() -> &'static str {
 
 /// Splits the text after a `<` into its alternatives, and the rest after the matching `>`.
 fn alternatives(text: &str) -> Option<(Vec<&str>, &str)> {
-    let (mut parts, mut start, mut depth) = (Vec::new(), 0, 0_usize);
+    let mut parts = Vec::new();
+    let mut start = 0;
+    let mut depth = 0_usize;
     for (place, letter) in text.char_indices() {
         match (letter, depth) {
             ('|' | '>', 0) => {

@@ -136,8 +136,11 @@ mod tests {
 
     #[test]
     fn every_property_with_an_effect_is_drawn() {
-        let (node, label) = (NodeId::new(1).unwrap(), String::new());
-        let (group, resource, network) = (GroupId(0), ResourceId(0), NetworkId(0));
+        let node = NodeId::new(1).unwrap();
+        let label = String::new();
+        let group = GroupId(0);
+        let resource = ResourceId(0);
+        let network = NetworkId(0);
         let objects = [
             Object::Cluster,
             Object::Node { node },

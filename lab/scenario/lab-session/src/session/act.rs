@@ -115,7 +115,8 @@ impl Session {
             } => {
                 // Use the current functional level: the cluster may have been upgraded since the
                 // lab file was read.
-                let (release, switch) = (self.world.functional_level(), service_switch.as_deref());
+                let release = self.world.functional_level();
+                let switch = service_switch.as_deref();
                 let option = lab_file::words::start_option(self.lab(), release, *option, switch);
                 let option = option.map_err(Unfit::Unplanned)?;
                 let nodes = self.picker().listed(nodes)?;
@@ -157,7 +158,8 @@ impl Session {
         ) {
             return self.operate(operation);
         }
-        let (at, commands) = (self.node(node)?, self.commands(operation)?);
+        let at = self.node(node)?;
+        let commands = self.commands(operation)?;
         if !self.world.live().contains(at) {
             return Err(Unfit::NobodyToAsk);
         }

@@ -53,7 +53,8 @@ pub(super) fn install_service(
     let Ok(Object::Resource { resource }) = lookup::target(&world.plan, target) else {
         return;
     };
-    let (plan, service) = (&world.plan, value.to_string());
+    let plan = &world.plan;
+    let service = value.to_string();
     let is_first = plan.model.resources.get(&resource).is_some_and(|it| {
         matches!(it.parameters.runner(), Runner::Service { name, .. }
                 if name.eq_ignore_ascii_case(property))

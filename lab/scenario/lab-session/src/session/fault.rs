@@ -140,10 +140,8 @@ pub(super) fn translate(
             nodes,
             count,
         } => {
-            let (array, nodes) = (
-                lookup::array(plan, array)?,
-                picker.victims(nodes)?.into_iter(),
-            );
+            let array = lookup::array(plan, array)?;
+            let nodes = picker.victims(nodes)?.into_iter();
             let faults = nodes.map(|node| ProductFault::Drives(array, node, *count));
             faults.map(|it| Effect::Fault(Fault::Product(it))).collect()
         }
@@ -200,7 +198,8 @@ fn adapters(
         picked.extend(wanted.map(|network| (station, network)));
     }
     if picked.is_empty() {
-        let (node, network) = (&nics.node, &nics.network);
+        let node = &nics.node;
+        let network = &nics.network;
         return Err(Unfit::PicksNothing(format!("{node}/{network}")));
     }
     Ok(picked)
@@ -290,7 +289,8 @@ fn resource_fault(
         (ResourceFault::Hang, true) => Fault::Resource(resource, Behaviour::Hung, Scope::ALL),
         (ResourceFault::Hang, false) => Fault::HangOnce(resource),
         (ResourceFault::CrashHost, _) => {
-            let (node, entry) = (None, Some(base::EntryName::Online));
+            let node = None;
+            let entry = Some(base::EntryName::Online);
             Fault::Resource(resource, Behaviour::Crashing, Scope { node, entry })
         }
         (ResourceFault::Flap, _) => Fault::Resource(resource, Behaviour::Flapping, Scope::ALL),

@@ -76,7 +76,8 @@ impl FaultsInForce {
         at: Station,
         fault: Option<MachineFault>,
     ) {
-        let (off, paused) = (Rule::Off(at), Rule::Paused(at));
+        let off = Rule::Off(at);
+        let paused = Rule::Paused(at);
         let is_off = world.networks.has(off);
         if matches!(fault, Some(MachineFault::Reboot | MachineFault::ShutDown)) {
             world.shut_down(at.0.into());

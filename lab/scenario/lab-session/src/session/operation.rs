@@ -156,7 +156,8 @@ pub(super) fn command(world: &dyn Backend, operation: &Operation) -> Result<Admi
             page,
             text,
         } => {
-            let (page, data) = (*page, text.clone().into_bytes());
+            let page = *page;
+            let data = text.clone().into_bytes();
             volume_io(plan, resource, node, PageIo::Write { page, data })?
         }
         Operation::PauseNode { node } => AdminCommand::PauseNode {
@@ -262,10 +263,8 @@ fn dependency(plan: &Plan, of: &str, provider: &str, remove: bool) -> Result<Adm
 }
 
 fn volume_io(plan: &Plan, resource: &str, node: &str, io: PageIo) -> Result<AdminCommand, Unfit> {
-    let (resource, at) = (
-        lookup::resource_at(plan, resource)?,
-        lookup::node(plan, node)?,
-    );
+    let resource = lookup::resource_at(plan, resource)?;
+    let at = lookup::node(plan, node)?;
     Ok(AdminCommand::VolumeIo { resource, at, io })
 }
 

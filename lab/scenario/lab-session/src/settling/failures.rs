@@ -29,7 +29,8 @@ impl Failures {
     }
 
     fn update(&mut self, world: &dyn Backend) {
-        let (model, live) = (&world.plan.model, world.live());
+        let model = &world.plan.model;
+        let live = world.live();
         let has_stopped = |id: &ResourceId| {
             let mut online = live.iter().filter(|it| is_reported_online(world, *it, *id));
             online.any(|it| has_failed(world, it, *id) || !really_on(world, *id).contains(it))

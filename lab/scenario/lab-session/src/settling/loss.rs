@@ -34,9 +34,11 @@ pub fn is_heavy(world: &dyn Backend) -> bool {
 /// Returns how often a node loses all routes to a peer: an answered heartbeat is followed by as
 /// many missed ones as the threshold, on every network.
 fn losses_per_second(world: &dyn Backend, (node, peer): (NodeId, NodeId), datagrams: f64) -> f64 {
-    let (settings, networks) = (&world.plan.settings, &world.networks);
+    let settings = &world.plan.settings;
+    let networks = &world.networks;
     let heartbeat = settings.heartbeat(node, peer);
-    let (mut misses_one, mut misses_all) = (1.0, 1.0);
+    let mut misses_one = 1.0;
+    let mut misses_all = 1.0;
     for network in networks.of(peer.into()) {
         let is_used = settings
             .networks
@@ -54,10 +56,8 @@ fn losses_per_second(world: &dyn Backend, (node, peer): (NodeId, NodeId), datagr
 /// Returns the chance that `count` heartbeats in a row get no reply, on a network that carries
 /// so many `datagrams` in an interval.
 fn chance_to_miss(round_trip: Impairment, count: u32, datagrams: f64) -> f64 {
-    let (chance, count) = (
-        |per_million: u32| f64::from(per_million) / 1e6,
-        f64::from(count),
-    );
+    let chance = |per_million: u32| f64::from(per_million) / 1e6;
+    let count = f64::from(count);
     let (in_burst, burst_lasts) = round_trip.burst.map_or((0.0, 0.0), |it| {
         let share = chance(it.begins) / chance(it.begins + it.ends);
         (

@@ -93,7 +93,8 @@ impl Settling {
     /// Returns the reaction that is pending; `None` if the cluster has settled.
     pub(crate) fn reaction(&mut self, world: &dyn Backend) -> Option<Reaction> {
         self.read_log(world);
-        let (now, disturbed_at) = (world.now(), self.disturbed_at?);
+        let now = world.now();
+        let disturbed_at = self.disturbed_at?;
         if now >= disturbed_at + SETTLING_MAX {
             return None;
         }
@@ -207,7 +208,8 @@ impl Settling {
     /// all have.
     fn joins_by(&self, world: &dyn Backend) -> Option<Timestamp> {
         let repaired_at = self.repaired_at?;
-        let (machines, observer) = (world.machines.iter(), Observer::of(world));
+        let machines = world.machines.iter();
+        let observer = Observer::of(world);
         let absent = machines.filter(|it| {
             let is_member = world.snapshot(it.id).is_some_and(is_active);
             let is_kept_out = observer.node(it.id).is_kept_out();

@@ -44,7 +44,8 @@ pub fn connect(path: &Path) -> io::Result<Stream> {
 /// # Errors
 /// It has not come through [`connect`].
 pub fn admit(stream: &Stream, secret: &str) -> io::Result<()> {
-    let (mut reader, mut line) = (stream, vec![0; secret.len() + 1]);
+    let mut reader = stream;
+    let mut line = vec![0; secret.len() + 1];
     stream.set_read_timeout(Some(Duration::from_secs(10)))?;
     reader.read_exact(&mut line)?;
     // Every byte is compared, so that the time does not tell how many were right.

@@ -34,7 +34,8 @@ impl Bench {
     }
 
     fn shell_answers(&mut self, io: u64, ok: bool) {
-        let (disk, io) = (DISK, IoId(io));
+        let disk = DISK;
+        let io = IoId(io);
         self.call(Some(Input::FileSystemDone { disk, io, ok }));
     }
 

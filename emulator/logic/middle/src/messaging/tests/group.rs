@@ -94,7 +94,8 @@ impl Group {
             1 => Service::Causal,
             _ => Service::Unicast,
         };
-        let (from, now) = (self.pick(), self.now);
+        let from = self.pick();
+        let now = self.now;
         if let Some(member) = self.members.get_mut(&from) {
             if service != Service::Unicast {
                 let delivered = member.delivered.iter().map(|(_, payload)| *payload);
@@ -143,7 +144,8 @@ impl Group {
 
     /// Up to two members are lost, now or while the others repair; the rest goes on together.
     fn end_view(&mut self) -> Result<(), String> {
-        let (mut epoch, losses) = (2, self.rng.below(3));
+        let mut epoch = 2;
+        let losses = self.rng.below(3);
         for _ in 0..losses {
             let lost = self.pick();
             self.lost.insert(lost);

@@ -35,7 +35,8 @@ fn multicasts_carry_the_view_and_a_number() {
 
 #[test]
 fn fifty_multicasts_are_under_way_until_every_member_has_them() {
-    let (mut a, mut b) = (Member::new(1, 1), Member::new(2, 1));
+    let mut a = Member::new(1, 1);
+    let mut b = Member::new(2, 1);
     for payload in 0..120 {
         a.send_by(Service::GoodEnough, NOW, &[1, 2], payload);
     }
@@ -106,7 +107,8 @@ fn a_survivor_brings_another_what_only_it_had_of_a_lost_sender() {
 
 #[test]
 fn a_view_that_ends_takes_no_more_messages() {
-    let (mut a, mut b) = (Member::new(1, 1), Member::new(2, 1));
+    let mut a = Member::new(1, 1);
+    let mut b = Member::new(2, 1);
     let next = super::view(2, nodes(&[1, 2])).id;
     let members = nodes(&[1, 2]);
     b.tell(NOW, Input::Repair { next, members });

@@ -22,7 +22,8 @@ fn a_request_goes_out_as_one_datagram_to_each_and_to_oneself_at_once() {
 
 #[test]
 fn a_reply_is_delivered_to_the_asker_once() {
-    let (mut a, mut b) = (Member::new(1, 1), Member::new(2, 1));
+    let mut a = Member::new(1, 1);
+    let mut b = Member::new(2, 1);
     a.send_by(Service::Request(4), NOW, &[2], 7);
     exchange(&mut a, &mut b, NOW);
     b.send_by(Service::Reply(4), NOW, &[1], 8);
@@ -38,7 +39,8 @@ fn a_reply_is_delivered_to_the_asker_once() {
 
 #[test]
 fn a_lost_request_is_repaired_by_good_enough_multicast() {
-    let (mut a, mut b) = (Member::new(1, 1), Member::new(2, 1));
+    let mut a = Member::new(1, 1);
+    let mut b = Member::new(2, 1);
     a.send_by(Service::Request(4), NOW, &[2], 7);
     a.wire.clear();
     let due = NOW + Duration::from_millis(250);
@@ -68,7 +70,8 @@ fn a_lost_request_is_repaired_by_good_enough_multicast() {
 
 #[test]
 fn a_request_that_is_repaired_although_it_came_counts_once() {
-    let (mut a, mut b) = (Member::new(1, 1), Member::new(2, 1));
+    let mut a = Member::new(1, 1);
+    let mut b = Member::new(2, 1);
     a.send_by(Service::Request(4), NOW, &[2], 7);
     exchange(&mut a, &mut b, NOW);
     a.expire(seconds(1));
@@ -78,7 +81,8 @@ fn a_request_that_is_repaired_although_it_came_counts_once() {
 
 #[test]
 fn an_answered_round_is_over() {
-    let (mut a, mut b) = (Member::new(1, 1), Member::new(2, 1));
+    let mut a = Member::new(1, 1);
+    let mut b = Member::new(2, 1);
     a.send_by(Service::Request(4), NOW, &[1, 2], 7);
     exchange(&mut a, &mut b, NOW);
     a.send_by(Service::Reply(4), NOW, &[1], 7);
@@ -100,7 +104,8 @@ fn an_answered_round_is_over() {
 
 #[test]
 fn an_asker_that_keeps_too_many_rounds_open_is_not_answered() {
-    let (mut a, b) = (Member::new(1, 1), Member::new(2, 1));
+    let mut a = Member::new(1, 1);
+    let b = Member::new(2, 1);
     let view = b.facts.view.as_ref().map(|view| view.id).expect("a view");
     for request in 1..1_000 {
         let segment = Segment::Request {

@@ -26,7 +26,8 @@ fn nodes_outside_the_view_are_left_out() {
 
 #[test]
 fn once_all_is_acknowledged_there_is_no_deadline_and_no_traffic() {
-    let (mut a, mut b) = (Member::new(1, 1), Member::new(2, 1));
+    let mut a = Member::new(1, 1);
+    let mut b = Member::new(2, 1);
     a.send(Timestamp::ZERO, &[2], 7);
     exchange(&mut a, &mut b, Timestamp::ZERO);
     b.expire(seconds(1));
@@ -37,7 +38,8 @@ fn once_all_is_acknowledged_there_is_no_deadline_and_no_traffic() {
 
 #[test]
 fn an_answer_carries_the_acknowledgement() {
-    let (mut a, mut b) = (Member::new(1, 1), Member::new(2, 1));
+    let mut a = Member::new(1, 1);
+    let mut b = Member::new(2, 1);
     a.send(Timestamp::ZERO, &[2], 7);
     exchange(&mut a, &mut b, Timestamp::ZERO);
     b.send(Timestamp::ZERO, &[1], 8);
@@ -51,7 +53,8 @@ fn an_answer_carries_the_acknowledgement() {
 
 #[test]
 fn a_lost_message_is_sent_again() {
-    let (mut a, mut b) = (Member::new(1, 1), Member::new(2, 1));
+    let mut a = Member::new(1, 1);
+    let mut b = Member::new(2, 1);
     a.send(Timestamp::ZERO, &[2], 7);
     a.wire.clear();
     let due = a.messaging.deadline().unwrap();
@@ -63,7 +66,8 @@ fn a_lost_message_is_sent_again() {
 
 #[test]
 fn a_silent_peer_gets_everything_once_more_and_then_only_the_oldest() {
-    let (mut a, mut b) = (Member::new(1, 1), Member::new(2, 1));
+    let mut a = Member::new(1, 1);
+    let mut b = Member::new(2, 1);
     (7..10).for_each(|it| a.send(Timestamp::ZERO, &[2], it));
     for (at, count) in [(1, 3), (2, 1), (3, 1)] {
         a.wire.clear();
@@ -80,7 +84,8 @@ fn a_silent_peer_gets_everything_once_more_and_then_only_the_oldest() {
 
 #[test]
 fn what_is_meant_for_a_newer_view_waits_for_the_receiver_to_install_it() {
-    let (mut a, mut b) = (Member::new(1, 2), Member::new(2, 1));
+    let mut a = Member::new(1, 2);
+    let mut b = Member::new(2, 1);
     a.send(Timestamp::ZERO, &[2], 7);
     exchange(&mut a, &mut b, Timestamp::ZERO);
     assert_eq!(b.delivered, []);
@@ -92,7 +97,8 @@ fn what_is_meant_for_a_newer_view_waits_for_the_receiver_to_install_it() {
 
 #[test]
 fn what_belongs_to_an_older_view_dies() {
-    let (mut a, mut b) = (Member::new(1, 1), Member::new(2, 1));
+    let mut a = Member::new(1, 1);
+    let mut b = Member::new(2, 1);
     a.send(Timestamp::ZERO, &[2], 7);
     b.install(2);
     exchange(&mut a, &mut b, Timestamp::ZERO);
@@ -116,7 +122,8 @@ fn a_peer_that_acknowledges_nothing_for_thirty_seconds_is_reported_once() {
 
 #[test]
 fn fifty_messages_are_under_way_and_the_rest_waits() {
-    let (mut a, mut b) = (Member::new(1, 1), Member::new(2, 1));
+    let mut a = Member::new(1, 1);
+    let mut b = Member::new(2, 1);
     for payload in 0..120 {
         a.send(Timestamp::ZERO, &[2], payload);
     }

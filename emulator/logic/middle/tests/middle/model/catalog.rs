@@ -75,7 +75,8 @@ pub(crate) struct Catalog {
 impl Catalog {
     /// The versions that up to `changes` changes lead to.
     pub(crate) fn new(cluster: Cluster, changes: u8) -> Self {
-        let (mut settings, mut successors) = (vec![cluster.settings()], Vec::new());
+        let mut settings = vec![cluster.settings()];
+        let mut successors = Vec::new();
         for _ in 0..changes {
             for from in successors.len()..settings.len() {
                 let changed = changes_of(&settings[from], cluster.all());

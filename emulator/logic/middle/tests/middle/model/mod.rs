@@ -174,7 +174,8 @@ fn clusters(nodes: u8) -> impl Iterator<Item = Cluster> {
 }
 
 fn assert_safe(clusters: impl Iterator<Item = Cluster>, depth: u8) {
-    let (mut nodes, mut states) = (0, 0);
+    let mut nodes = 0;
+    let mut states = 0;
     for cluster in clusters {
         nodes = cluster.nodes;
         states += search(cluster, depth, None).unwrap_or_else(|why| panic!("{why}"));

@@ -111,7 +111,8 @@ fn next_update(view: &OpenView, replica: &Replica) -> Option<Update> {
 
 /// The sender is left open until the commit, so that one state stands for every lock owner.
 fn propose(state: &mut State, place: usize, settings: Version, persistent: bool) {
-    let (view, bit) = (&mut state.views[place], 1 << state.updates);
+    let view = &mut state.views[place];
+    let bit = 1 << state.updates;
     let key = UpdateKey {
         number: view.head.applied + 1,
         epoch: view.head.synchronised.epoch,

@@ -138,7 +138,8 @@ fn reckon(cluster: &Cluster) -> Result<(), Violation> {
         return Err("nobody is left".into());
     };
     for member in cluster.members.values() {
-        let (ours, theirs) = (&member.facts, &first.facts);
+        let ours = &member.facts;
+        let theirs = &first.facts;
         if ours.tag != theirs.tag || ours.hive != theirs.hive {
             return Err(format!(
                 "{:?} and {:?} differ in the hive",

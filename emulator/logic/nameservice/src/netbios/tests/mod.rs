@@ -36,7 +36,8 @@ impl Network {
         server.own(NetbiosName::new("CORP", 0), true);
         let host = |last: &u8| (at(*last), Host::new(node_type, PORT, Timing::WINDOWS, 0));
         let hosts = hosts.iter().map(host).collect();
-        let (cut_off, outcomes) = (Vec::new(), Vec::new());
+        let cut_off = Vec::new();
+        let outcomes = Vec::new();
         Self {
             now: Timestamp::ZERO,
             server,

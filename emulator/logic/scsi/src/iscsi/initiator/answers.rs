@@ -105,12 +105,14 @@ impl Initiator {
         let tag = Tag(header.task_tag());
         let unknown = ConnectionError::Protocol("a request for no command's data");
         let pending = self.pending.get(&tag).ok_or(unknown)?;
-        let (from, length) = (header.get32(40) as usize, header.get32(44) as usize);
+        let from = header.get32(40) as usize;
+        let length = header.get32(44) as usize;
         let end = from.checked_add(length);
         let data = end.and_then(|end| pending.data_out.get(from..end));
         let absent = ConnectionError::Protocol("a request for data that is not there");
         let data = data.ok_or(absent)?;
-        let (data, lun) = (data.to_vec(), pending.lun);
+        let data = data.to_vec();
+        let lun = pending.lun;
         self.send_burst(tag, lun, header.get32(20), from, &data);
         Ok(())
     }

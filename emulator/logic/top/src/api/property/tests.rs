@@ -79,7 +79,8 @@ fn every_default_may_be_set() {
 
 #[test]
 fn an_object_has_each_property_once() {
-    let (group, resource) = (GroupId(1), ResourceId(1));
+    let group = GroupId(1);
+    let resource = ResourceId(1);
     let objects = [
         Object::Cluster,
         Object::Group { group },

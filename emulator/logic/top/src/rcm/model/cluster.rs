@@ -190,7 +190,8 @@ impl ClusterPolicy {
         let differs = timeout.is_some() && timeout != default.resource_dll_deadlock_timeout;
         let timeout = timeout.map_or(0, seconds);
         set("ResourceDllDeadlockTimeout", timeout, differs);
-        let (delay, usual) = (self.add_evict_delay, default.add_evict_delay);
+        let delay = self.add_evict_delay;
+        let usual = default.add_evict_delay;
         set(ADD_EVICT_DELAY, seconds(delay), delay != usual);
         let limit = self.shutdown_timeout;
         let minutes = limit.map_or(0, |it| u32::try_from(it.as_secs() / 60).unwrap_or(u32::MAX));

@@ -291,7 +291,8 @@ impl Model {
         id: ResourceId,
         counts: impl Fn(ResourceId) -> bool,
     ) -> Vec<ResourceId> {
-        let (mut found, mut at) = (vec![id], 0);
+        let mut found = vec![id];
+        let mut at = 0;
         while let Some(next) = found.get(at) {
             at += 1;
             let settings = self.resources.get(next).into_iter();

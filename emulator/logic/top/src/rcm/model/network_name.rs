@@ -111,7 +111,8 @@ pub(in crate::rcm) fn reported(hive: &Hive, key: &str, report: &NameReport) -> V
     let values = statuses.into_iter().flatten().chain(account);
     let is_new = |(name, value): &(&str, Value)| hive.value(&key, name) != Some(value);
     let set = |(name, value): (&str, Value)| {
-        let (key, name) = (key.clone(), name.to_owned());
+        let key = key.clone();
+        let name = name.to_owned();
         Change::Hive(HiveChange::Set { key, name, value })
     };
     values.filter(is_new).map(set).collect()

@@ -86,7 +86,8 @@ impl fmt::Display for Dependencies {
 
 fn split<'a>(text: &'a str, word: &str) -> Vec<&'a str> {
     let mut parts = Vec::new();
-    let (mut start, mut previous_end) = (0, 0);
+    let mut start = 0;
+    let mut previous_end = 0;
     for part in text.split_whitespace() {
         let at = previous_end + text[previous_end..].find(part).unwrap_or(0);
         previous_end = at + part.len();

@@ -85,7 +85,8 @@ impl Groups {
         if reason.owner().is_none() && turn.model.groups.get(&group).is_some_and(has_home) {
             return (NodeSet::EMPTY, None);
         }
-        let (free, needed) = (self.free_memory(turn), memory_of(turn, group));
+        let free = self.free_memory(turn);
+        let needed = memory_of(turn, group);
         let full = free.iter().filter(|(_, free)| **free < needed);
         let full: NodeSet = full.map(|(node, _)| *node).collect();
         match reason {

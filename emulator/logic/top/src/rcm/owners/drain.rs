@@ -105,10 +105,12 @@ impl Groups {
         turn: &Turn<'_, '_>,
         drain: bool,
     ) -> Result<Vec<Change>, Refusal> {
-        let (node, mut changes) = (turn.me(), Vec::new());
+        let node = turn.me();
+        let mut changes = Vec::new();
         if !turn.middle().settings.paused.contains(node) {
             refuse_degraded(turn)?;
-            let (key, name) = (NodeSettings::key(node), PAUSED.to_owned());
+            let key = NodeSettings::key(node);
+            let name = PAUSED.to_owned();
             let value = Value::Dword(1);
             changes.push(Change::Hive(HiveChange::Set { key, name, value }));
         }
@@ -132,7 +134,8 @@ impl Groups {
         }
         let mut changes = Vec::new();
         if turn.middle().settings.paused.contains(node) {
-            let (key, name) = (NodeSettings::key(node), PAUSED.to_owned());
+            let key = NodeSettings::key(node);
+            let name = PAUSED.to_owned();
             changes.push(Change::Hive(HiveChange::Unset { key, name }));
         }
         for group in drained(turn) {
@@ -156,7 +159,8 @@ impl Groups {
     /// Returns the change that marks a group as drained from this node, if the group arrived after
     /// the pause and the drain moves it away.
     pub(crate) fn mark_late_arrival(&self, turn: &Turn<'_, '_>, group: GroupId) -> Option<Change> {
-        let (key, name) = (GroupSettings::key(group), drained_from(turn.me()));
+        let key = GroupSettings::key(group);
+        let name = drained_from(turn.me());
         let drains = matches!(self.drain, DrainStatus::InProgress { .. });
         (drains && turn.middle().hive.dword(&key, &name).is_none()).then(|| mark(group, turn.me()))
     }
@@ -197,14 +201,16 @@ impl Groups {
 }
 
 fn drained<'a>(turn: &'a Turn<'_, '_>) -> impl Iterator<Item = GroupId> + 'a {
-    let (hive, name) = (&turn.middle().hive, drained_from(turn.me()));
+    let hive = &turn.middle().hive;
+    let name = drained_from(turn.me());
     let groups = turn.model.groups.keys().copied();
     groups.filter(move |it| hive.dword(&GroupSettings::key(*it), &name).is_some())
 }
 
 /// Returns the change that records whether a virtual disk is degraded.
 pub(crate) fn space_degraded(degraded: bool) -> Change {
-    let (key, name) = (String::new(), SPACE_DEGRADED.to_owned());
+    let key = String::new();
+    let name = SPACE_DEGRADED.to_owned();
     let value = Value::Dword(degraded.into());
     Change::Hive(HiveChange::Set { key, name, value })
 }
@@ -220,12 +226,14 @@ fn refuse_degraded(turn: &Turn<'_, '_>) -> Result<(), Refusal> {
 }
 
 fn mark(group: GroupId, node: NodeId) -> Change {
-    let (key, name) = (GroupSettings::key(group), drained_from(node));
+    let key = GroupSettings::key(group);
+    let name = drained_from(node);
     let value = Value::Dword(1);
     Change::Hive(HiveChange::Set { key, name, value })
 }
 
 fn unmark(group: GroupId, node: NodeId) -> Change {
-    let (key, name) = (GroupSettings::key(group), drained_from(node));
+    let key = GroupSettings::key(group);
+    let name = drained_from(node);
     Change::Hive(HiveChange::Unset { key, name })
 }

@@ -115,7 +115,8 @@ impl Groups {
     pub(crate) fn view_opened(&mut self, turn: &mut Turn<'_, '_>, formed: bool) {
         self.open = true;
         self.shutdown.view_opened();
-        let (facts, now) = (turn.middle(), turn.now());
+        let facts = turn.middle();
+        let now = turn.now();
         if self.lost.view_opened(facts, now, self.members, formed) {
             self.rearm_waiting_groups(turn);
         }
@@ -208,7 +209,8 @@ impl Groups {
     /// Starts the self-fence timer, because this node has left its view and seeks a new view with
     /// quorum.
     pub(crate) fn undecided(&mut self, turn: &mut Turn<'_, '_>) {
-        let (settings, now) = (&turn.middle().settings, turn.now());
+        let settings = &turn.middle().settings;
+        let now = turn.now();
         self.lost.regroup_began(settings);
         let timeout = settings.regroup.undecided_max() + self.lost.witness_time(settings);
         let left = timeout.saturating_sub(self.self_fence.recent_pause(now));
@@ -217,7 +219,8 @@ impl Groups {
 
     /// Accounts for a pause of this node, which delays its detection of lost peers by `after`.
     pub(crate) fn resumed(&mut self, turn: &mut Turn<'_, '_>, after: Duration) {
-        let (fence, now) = (&mut self.self_fence, turn.now());
+        let fence = &mut self.self_fence;
+        let now = turn.now();
         fence.paused_for = fence.recent_pause(now) + after;
         fence.pause_counts_until = now + turn.middle().settings.detection_by(turn.me());
         // Messages that were queued during the pause may have started the timer already.
@@ -230,7 +233,8 @@ impl Groups {
     /// nodes rely on that. During a regroup the loss of a joining node counts too, because that
     /// node's vote may have been needed.
     pub(crate) fn peer_lost(&mut self, turn: &Turn<'_, '_>, peer: NodeId) {
-        let (facts, reachable) = (turn.middle(), turn.cx.bottom.reachable);
+        let facts = turn.middle();
+        let reachable = turn.cx.bottom.reachable;
         let counts = facts.members().contains(peer) || self.lost.is_regrouping();
         if facts.active && counts && !facts.configuration().may_survive(reachable.with(turn.me())) {
             self.fence_self();

@@ -44,7 +44,8 @@ impl Groups {
 impl Supervisor {
     /// Migrates a running guest to the site of its volume, unless it is there.
     pub(crate) fn follow_volume(&mut self, turn: &mut Turn<'_, '_>, id: GroupId) {
-        let (groups, owner) = (&mut self.groups, turn.me());
+        let groups = &mut self.groups;
+        let owner = turn.me();
         if !groups.open {
             return groups.set_timer(turn, id, Timer::FollowVolume, turn.now() + RECHECK);
         }
@@ -62,7 +63,8 @@ impl Supervisor {
             && !site.contains(owner)
             && let Some(to) = groups.choose_among(turn, id, Reason::BestPossible { owner }, targets)
         {
-            let (how, cause) = ((to, Migration::Live), StateChangeCause::Move);
+            let how = (to, Migration::Live);
+            let cause = StateChangeCause::Move;
             self.resources
                 .migrate(turn, groups, id, how, cause, Origin::Internal);
         }

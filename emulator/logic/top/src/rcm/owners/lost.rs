@@ -99,7 +99,8 @@ impl LostNodes {
         before: NodeSet,
         formed: bool,
     ) -> bool {
-        let (settings, present) = (&facts.settings, facts.members());
+        let settings = &facts.settings;
+        let present = facts.members();
         let configured = settings.configured();
         // A joining node learns of a node that was just evicted only from the other members'
         // reports, or because it still owns groups.
@@ -245,7 +246,8 @@ impl LostNodes {
     /// Returns the stop deadline of a lost node that uses the version `by` of the settings.
     fn estimate(&self, now: Timestamp, lost: Lost, by: Version<'_>, formed: bool) -> Timestamp {
         let Lost { missing, heard, .. } = lost;
-        let (settings, times) = (by.timers, by.timers.regroup);
+        let settings = by.timers;
+        let times = by.timers.regroup;
         let detected = settings.detection_by(lost.node);
         if lost.is_silent && self.cannot_have_quorum(by.votes, missing) {
             return heard + detected + times.halt;

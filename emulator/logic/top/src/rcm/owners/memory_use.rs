@@ -44,7 +44,8 @@ impl MemoryUse {
             states: facts.objects.resources.clone(),
             hive: Hive::clone(&facts.hive),
         };
-        let (old, now) = (std::mem::replace(&mut self.counted, now), &self.counted);
+        let old = std::mem::replace(&mut self.counted, now);
+        let now = &self.counted;
         let keys = old.hive.keys().diff(now.hive.keys());
         let resources = keys
             .filter_map(|(key, ..)| resource_of(key))

@@ -53,10 +53,8 @@ impl Supervisor {
         to: Option<NodeId>,
         kind: Migration,
     ) -> Result<Vec<Change>, Refusal> {
-        let (name, generation) = (
-            turn.model.group_name(group),
-            turn.middle().settings.generation,
-        );
+        let name = turn.model.group_name(group);
+        let generation = turn.middle().settings.generation;
         if !is_of_machines(turn.model, group) {
             let reason = format!("group {name} has no virtual machine");
             return Err(Refusal(code::INVALID_REQUEST, reason));
@@ -204,7 +202,8 @@ impl Resources {
         groups: &mut Groups,
         id: ResourceId,
     ) {
-        let (facts, owner) = (turn.middle(), turn.me());
+        let facts = turn.middle();
+        let owner = turn.me();
         let network = turn
             .model
             .resources
@@ -359,10 +358,8 @@ impl Groups {
 
 fn migration_failed(turn: &mut Turn<'_, '_>, id: GroupId, it: Migrating, code: u32) {
     log_product_event(turn, it.machine, ProductEvent::MigrationFailed);
-    let (name, to) = (
-        turn.model.group_name(id),
-        turn.middle().settings.node_name(it.to),
-    );
+    let name = turn.model.group_name(id);
+    let to = turn.middle().settings.node_name(it.to);
     let reply = AdminReply::Refused {
         code,
         reason: format!("the migration of {name} to {to} has failed"),

@@ -124,7 +124,8 @@ impl Supervisor {
                 back,
                 beside,
             }) => {
-                let (back, beside) = (*back, *beside);
+                let back = *back;
+                let beside = *beside;
                 let arrival = Arrival { back, beside };
                 self.groups.ownership.expect(*group, arrival);
             }
@@ -133,7 +134,8 @@ impl Supervisor {
                 owner,
                 cause,
             }) => {
-                let (owner, cause) = (*owner, *cause);
+                let owner = *owner;
+                let cause = *cause;
                 if cause == StateChangeCause::Shutdown
                     && let Some(previous) = self.groups.ownership.owner(*group)
                 {
@@ -476,7 +478,8 @@ fn reporting(update: &Update) -> BTreeSet<GroupId> {
 /// Returns whether the view runs without its quorum disk (FixQuorum of 2003; reference section
 /// 4.3).
 fn lacks_quorum_disk(turn: &Turn<'_, '_>) -> bool {
-    let (settings, view) = (&turn.middle().settings, &turn.middle().view);
+    let settings = &turn.middle().settings;
+    let view = &turn.middle().view;
     let of_disk = settings.model == QuorumModel::DiskOnly;
     let forced = view.as_ref().is_some_and(|view| view.forced().is_some());
     settings.generation.has(Feature::QuorumDevice) && of_disk && forced

@@ -78,7 +78,8 @@ pub(crate) type Balance = (BTreeMap<NodeId, i64>, PlacementRule);
 /// group, it goes to node 3 after all, and stays offline there if anti-affinity is enforced. Had
 /// only a resource failed on node 2, enforced anti-affinity would have kept the group on node 2.
 pub(crate) fn choose(question: &Question<'_>, rng: &mut Rng) -> Option<(NodeId, Placement)> {
-    let (available, owner) = (question.available, question.reason.owner());
+    let available = question.available;
+    let owner = question.reason.owner();
     let possible = owner.map_or(available, |owner| available.without(owner));
     let free = possible.difference(question.avoided);
     let stays = matches!(

@@ -37,7 +37,8 @@ pub(super) fn preferred_sites(
     turn: &Turn<'_, '_>,
     group: GroupId,
 ) -> impl Iterator<Item = NodeSet> {
-    let (hive, settings) = (&turn.middle().hive, &turn.middle().settings);
+    let hive = &turn.middle().hive;
+    let settings = &turn.middle().settings;
     let own = hive.text(&GroupSettings::key(group), "PreferredSite");
     let sites = [
         settings.nodes_at(own.unwrap_or_default()),

@@ -61,7 +61,8 @@ impl Groups {
     ) -> bool {
         let full = turn.middle().objects.full.get(&id);
         let full = full.copied().unwrap_or_default();
-        let (here, owner) = (!full.contains(turn.me()), turn.me());
+        let here = !full.contains(turn.me());
+        let owner = turn.me();
         let others = self.available(turn, id).difference(full).without(owner);
         let came = self.records.get(&id).map(|record| record.since);
         let began = if here { Some(lacking.since) } else { came };

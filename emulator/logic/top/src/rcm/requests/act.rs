@@ -142,7 +142,8 @@ impl Groups {
 
 /// Returns a resource followed by all its direct and indirect providers.
 pub(crate) fn with_providers(model: &Model, resource: ResourceId) -> Vec<ResourceId> {
-    let (mut found, mut at) = (vec![resource], 0);
+    let mut found = vec![resource];
+    let mut at = 0;
     while let Some(next) = found.get(at).copied() {
         at += 1;
         let settings = model.resources.get(&next);

@@ -128,7 +128,8 @@ impl Resources {
             return;
         };
         control.called = true;
-        let (code, input) = (control.code, control.input.clone());
+        let code = control.code;
+        let input = control.input.clone();
         let point = if code >= OF_TYPES {
             EntryPoint::ResourceTypeControl { code, input }
         } else {

@@ -76,10 +76,8 @@ pub(crate) fn validate_deleted_resource(
         it.dependencies.providers().any(|id| id == resource)
     };
     if let Some((dependent, _)) = turn.model.of_group(group).find(leans) {
-        let (dependent, name) = (
-            turn.model.resource_name(dependent),
-            turn.model.resource_name(resource),
-        );
+        let dependent = turn.model.resource_name(dependent);
+        let name = turn.model.resource_name(resource);
         let reason = format!("resource {dependent} depends on {name}");
         return Err(Refusal(code::DEPENDENT_RESOURCE_EXISTS, reason));
     }
@@ -97,10 +95,8 @@ pub(crate) fn validate_other_group(
 ) -> Result<Vec<Change>, Refusal> {
     let from = group_of(turn.model, resource)?;
     let refuse = |code, reason| Err(Refusal(code, reason));
-    let (name, group) = (
-        turn.model.resource_name(resource),
-        turn.model.group_name(to),
-    );
+    let name = turn.model.resource_name(resource);
+    let group = turn.model.group_name(to);
     if !turn.model.groups.contains_key(&to) {
         return refuse(code::GROUP_NOT_FOUND, format!("there is no group {to}"));
     }
@@ -214,7 +210,8 @@ fn refuse_pending(
     resources: &Resources,
     resource: ResourceId,
 ) -> Result<(), Refusal> {
-    let (name, state) = (model.resource_name(resource), resources.state_of(resource));
+    let name = model.resource_name(resource);
+    let state = resources.state_of(resource);
     let refusal = || Refusal(code::INVALID_STATE, format!("resource {name} is {state}"));
     if state.is_pending() {
         Err(refusal())

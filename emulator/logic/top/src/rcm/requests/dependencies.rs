@@ -29,7 +29,8 @@ pub(crate) fn expression_by_ids(
     text: &str,
 ) -> Result<Value, Refusal> {
     let group = group_of(model, of)?;
-    let (mut ids, mut rest) = (String::new(), text);
+    let mut ids = String::new();
+    let mut rest = text;
     while let Some((before, after)) = rest.split_once('[') {
         let Some((name, after)) = after.split_once(']') else {
             let reason = format!("`{text}` has no `]` for each `[`");
@@ -61,10 +62,8 @@ pub(crate) fn validate_dependency(
 ) -> Result<Vec<Change>, Refusal> {
     let settings = turn.model.resources.get(&resource);
     let mut items = settings.map_or_else(Vec::new, |it| it.dependencies.0.clone());
-    let (name, on) = (
-        turn.model.resource_name(resource),
-        turn.model.resource_name(provider),
-    );
+    let name = turn.model.resource_name(resource);
+    let on = turn.model.resource_name(provider);
     let known = items.iter().flatten().any(|id| *id == provider);
     match (adds, known) {
         (true, true) => {

@@ -241,7 +241,8 @@ fn lone_disk<'m>(
     groups: &Groups,
     id: ResourceId,
 ) -> Result<&'m ResourceSettings, Refusal> {
-    let (group, name) = (group_of(model, id)?, model.resource_name(id));
+    let group = group_of(model, id)?;
+    let name = model.resource_name(id);
     refuse_moving(model, groups, group)?;
     let settings = model.resources.get(&id);
     let Some(settings) = settings.filter(|_| disk_of(model, id).is_some()) else {

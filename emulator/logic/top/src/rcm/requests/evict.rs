@@ -29,7 +29,8 @@ const EVICTING: &str = "Evicting";
 pub(crate) fn resume_evictions(turn: &mut Turn<'_, '_>) {
     let nodes = turn.middle().settings.nodes.keys().copied();
     for node in Vec::from_iter(nodes.filter(|it| is_being_evicted(turn, *it))) {
-        let (me, heir) = (turn.me(), vote_recipients(turn, node).first());
+        let me = turn.me();
+        let heir = vote_recipients(turn, node).first();
         if heir == Some(me) {
             let origin = Origin::Internal;
             let command = AdminCommand::EvictNode { node };
@@ -37,7 +38,8 @@ pub(crate) fn resume_evictions(turn: &mut Turn<'_, '_>) {
                 .push(Vec::new(), Then::Validate { origin, command });
         } else if heir.is_none() && members(turn).first() == Some(me) {
             // The quorum manager restores the vote, as it does for any node that joins.
-            let (key, name) = (NodeSettings::key(node), EVICTING.to_owned());
+            let key = NodeSettings::key(node);
+            let name = EVICTING.to_owned();
             let unmark = Change::Hive(HiveChange::Unset { key, name });
             turn.report.push(vec![unmark], Then::Nothing);
         }
@@ -142,7 +144,8 @@ fn votes_before_eviction(
 ) -> Option<Vec<Change>> {
     let facts = turn.middle();
     let incarnation = facts.view.as_ref()?.reports.get(&node)?.incarnation;
-    let (votes, staying) = (facts.configuration(), members(turn).without(node));
+    let votes = facts.configuration();
+    let staying = members(turn).without(node);
     let has_quorum_alone = votes.has_quorum(NodeSet::one(node), true);
     let is_needed = !votes.has_quorum(staying, true);
     let known = facts.objects.leaving.get(&node) == Some(&incarnation);

@@ -139,7 +139,8 @@ fn move_outcome(
     let is_paused = turn.middle().settings.paused.contains(me);
     let has_left = from.is_some_and(|it| it != me);
     if to == Some(me) && has_left && group.arrived == StateChangeCause::Failover {
-        let (name, here) = (turn.model.group_name(id), own_name(turn));
+        let name = turn.model.group_name(id);
+        let here = own_name(turn);
         let reason = format!("group {name} came to {here} by a failover, not by this move");
         return Err(Refusal(code::RESOURCE_FAILED, reason));
     }
@@ -155,7 +156,8 @@ fn move_outcome(
         return Ok(UnderWay);
     }
     let node = |id| turn.middle().settings.node_name(id);
-    let (name, here) = (turn.model.group_name(id), node(me));
+    let name = turn.model.group_name(id);
+    let here = node(me);
     let target = to.map_or("its target".to_owned(), node);
     Err(match group.arrived {
         _ if queued(turn, id).is_some() => {
@@ -189,7 +191,8 @@ fn departure_outcome(
         return Ok(UnderWay);
     }
     Err(failure(turn, resources, &group.order).unwrap_or_else(|| {
-        let (name, here) = (turn.model.group_name(id), own_name(turn));
+        let name = turn.model.group_name(id);
+        let here = own_name(turn);
         Refusal(
             code::RESOURCE_FAILED,
             format!("group {name} failed on {here}"),
@@ -276,7 +279,8 @@ fn start_outcome(
     }
     Err(
         failure(turn, &supervisor.resources, &involved).unwrap_or_else(|| {
-            let (name, here) = (turn.model.resource_name(*first), own_name(turn));
+            let name = turn.model.resource_name(*first);
+            let here = own_name(turn);
             let reason = format!("resource {name} stays offline on {here}");
             Refusal(code::INVALID_STATE, reason)
         }),

@@ -27,7 +27,8 @@ pub(crate) fn validate_possible_owner(
     let all = settings.configured();
     let known = turn.model.resources.get(&resource);
     let mut owners = known.and_then(|it| it.possible_owners).unwrap_or(all);
-    let (name, label) = (turn.model.resource_name(resource), settings.node_name(node));
+    let name = turn.model.resource_name(resource);
+    let label = settings.node_name(node);
     if !all.contains(node) {
         let reason = format!("there is no node {node}");
         return Err(Refusal(code::NODE_NOT_FOUND, reason));

@@ -62,11 +62,13 @@ pub(crate) fn validate_private(
             Err(Refusal(code::INVALID_PARAMETER, reason))
         }
         (Some(property), None) => {
-            let (key, name) = (private_key(object), property.name.to_owned());
+            let key = private_key(object);
+            let name = property.name.to_owned();
             Ok(vec![Change::Hive(HiveChange::Unset { key, name })])
         }
         (None, value) if is_of_program(turn, object, name) => {
-            let (key, name) = (private_key(object), name.to_owned());
+            let key = private_key(object);
+            let name = name.to_owned();
             Ok(vec![Change::Hive(match value.cloned() {
                 Some(value) => HiveChange::Set { key, name, value },
                 None => HiveChange::Unset { key, name },

@@ -319,7 +319,8 @@ pub(crate) fn objects(turn: &Turn<'_, '_>) -> Vec<Entry> {
     }
     for (node, known) in &settings.nodes {
         for network in known.interfaces.keys() {
-            let (node, network) = (*node, *network);
+            let node = *node;
+            let network = *network;
             let state = topology.interfaces.get(&(node, network)).copied();
             let of = settings.networks.get(&network);
             let of = of.map_or_else(|| network.to_string(), |it| it.name.clone());

@@ -31,7 +31,8 @@ impl Supervisor {
                 _ if shown_state(turn, group) == GroupState::Online => {}
                 Ok(owner) if owner == turn.me() => self.start_provider(turn, group),
                 Ok(owner) => {
-                    let (to, message) = (NodeSet::one(owner), Message::StartProvider { group });
+                    let to = NodeSet::one(owner);
+                    let message = Message::StartProvider { group };
                     turn.emit(Output::Send { to, message });
                 }
                 // The dependent starts without it after GroupDependencyTimeout.
@@ -64,7 +65,8 @@ impl Supervisor {
 
 /// Returns a group followed by all groups that it comes after.
 fn with_providers(model: &Model, group: GroupId) -> Vec<GroupId> {
-    let (mut found, mut at) = (vec![group], 0);
+    let mut found = vec![group];
+    let mut at = 0;
     while let Some(next) = found.get(at).copied() {
         at += 1;
         for provider in model.groups.get(&next).into_iter().flat_map(|it| &it.after) {

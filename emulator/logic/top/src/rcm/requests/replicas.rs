@@ -99,7 +99,8 @@ pub(super) fn validate_replica_report(
     resource: ResourceId,
     report: &ReplicaReport,
 ) -> Result<Vec<Change>, Refusal> {
-    let (me, group) = (turn.me(), group_of(turn.model, resource)?);
+    let me = turn.me();
+    let group = group_of(turn.model, resource)?;
     if owner_of(turn, group)? != me {
         let reason = "another node owns the availability group".to_owned();
         return Err(Refusal(code::NOT_RESOURCE_OWNER, reason));
@@ -124,10 +125,8 @@ fn replica_record(
     resource: ResourceId,
     node: NodeId,
 ) -> Result<(GroupId, ReplicaRecord), Refusal> {
-    let (group, name) = (
-        group_of(turn.model, resource)?,
-        turn.model.resource_name(resource),
-    );
+    let group = group_of(turn.model, resource)?;
+    let name = turn.model.resource_name(resource);
     let kind = turn.model.resources.get(&resource).map(|it| it.kind());
     if !kind.is_some_and(|it| it.is_replicated()) {
         let reason = format!("resource {name} is not an availability group");

@@ -96,7 +96,8 @@ pub(crate) fn departure(turn: &Turn<'_, '_>, group: GroupId, to: Option<NodeId>)
 
 /// Returns the task of moving a group to a node, from any owner.
 fn arrival(group: GroupId, to: NodeId) -> Work {
-    let (from, to) = (None, Some(to));
+    let from = None;
+    let to = Some(to);
     Work::MoveGroup { group, from, to }
 }
 
@@ -106,7 +107,8 @@ pub(crate) fn answer_accepted(turn: &mut Turn<'_, '_>, origin: Origin, work: Vec
     let reply = match facts.view.as_ref().filter(|_| !work.is_empty()) {
         None => AdminReply::Done,
         Some(view) => {
-            let (view, applied) = (view.id, facts.applied);
+            let view = view.id;
+            let applied = facts.applied;
             let task = |work| Task {
                 work,
                 view,

@@ -24,7 +24,8 @@ const OF_CLUSTER: [&str; 2] = ["ClusterFunctionalLevel", "ClusterUpgradeVersion"
 /// Records this node's release in the database, if the release has changed. Logs once per run of
 /// the cluster service if other nodes run a different release.
 pub(crate) fn propose_version(turn: &mut Turn<'_, '_>, groups: &Groups) {
-    let (me, facts) = (turn.me(), turn.middle());
+    let me = turn.me();
+    let facts = turn.middle();
     let nodes = &facts.settings.nodes;
     let differs = |(id, it): (&NodeId, &NodeSettings)| *id != me && it.version != facts.version;
     if groups.members.is_empty() && nodes.iter().any(differs) {

@@ -220,7 +220,8 @@ impl Resources {
         resource: ResourceId,
         entry: EntryName,
     ) -> CallId {
-        let (call, now) = (self.next_call(), turn.now());
+        let call = self.next_call();
+        let now = turn.now();
         let Some(record) = self.records.get_mut(&resource) else {
             return call;
         };

@@ -194,7 +194,8 @@ impl Resources {
             return;
         };
         resource.forget_calls();
-        let (group, state) = (resource.group, resource.state);
+        let group = resource.group;
+        let state = resource.state;
         groups.unsettled.insert(group);
         self.control_lost(turn, groups, id);
         match state {

@@ -115,7 +115,8 @@ pub(crate) fn with_node_addresses(
     let ResourceParameters::DistributedNetworkName { name } = parameters else {
         return parameters;
     };
-    let (hive, cluster) = (&turn.middle().hive, &turn.middle().settings);
+    let hive = &turn.middle().hive;
+    let cluster = &turn.middle().settings;
     let role = |network| cluster.networks.get(network).map(|it| it.role);
     let interfaces = cluster.nodes.values().flat_map(|it| &it.interfaces);
     let public =

@@ -111,7 +111,8 @@ mod tests {
 
     #[test]
     fn the_failure_after_the_threshold_escalates() {
-        let (settings, mut window) = (settings(Generation::V2022), Window::default());
+        let settings = settings(Generation::V2022);
+        let mut window = Window::default();
         let first = on_failure(&settings, &mut window, at(0));
         let delay = Duration::from_millis(500);
         assert_eq!(first, Verdict::Restart { attempt: 1, delay });
@@ -120,7 +121,8 @@ mod tests {
 
     #[test]
     fn the_2003_ladder_has_three_restarts_without_delay() {
-        let (settings, mut window) = (settings(Generation::V2003), Window::default());
+        let settings = settings(Generation::V2003);
+        let mut window = Window::default();
         for attempt in 1..=3 {
             let verdict = on_failure(&settings, &mut window, at(attempt.into()));
             let delay = Duration::ZERO;
@@ -139,7 +141,8 @@ mod tests {
 
     #[test]
     fn the_counter_restarts_after_the_window() {
-        let (settings, mut window) = (settings(Generation::V2022), Window::default());
+        let settings = settings(Generation::V2022);
+        let mut window = Window::default();
         assert!(is_restart(on_failure(&settings, &mut window, at(0)), 1));
         assert!(is_restart(on_failure(&settings, &mut window, at(601)), 1));
         assert_eq!(

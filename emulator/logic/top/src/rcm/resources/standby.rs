@@ -103,7 +103,8 @@ impl Resources {
             unsent.clear();
         }
         if opens && let Some(spec) = self.spec(turn, resource) {
-            let (call, entry) = (self.next_call(), EntryPoint::Open(spec));
+            let call = self.next_call();
+            let entry = EntryPoint::Open(spec);
             self.hosts.entry(host).or_default().standby.opening = Some(call);
             log_call(turn, resource, host, EntryName::Open);
             let command = HostCommand::Call {

@@ -126,7 +126,8 @@ impl Resources {
             _ if self.is_delayed(id) => {}
             // The reservation is held; the disk is online once its volume is mounted.
             clusdisk::Report::Held if self.state_of(id) == ResourceState::OnlinePending => {
-                let (disk, request) = (report.disk, mount(turn, id));
+                let disk = report.disk;
+                let request = mount(turn, id);
                 turn.emit(Output::Disk { disk, request });
             }
             clusdisk::Report::ArbitrationLost { .. }
@@ -244,7 +245,8 @@ impl Resources {
 /// Begins to challenge the disks that this node may get from the nodes outside its new view, while
 /// that view challenges the witness disk. Members are registered with a shared volume already.
 pub(crate) fn challenge_lost_owners(turn: &mut Turn<'_, '_>) {
-    let (facts, model) = (turn.middle(), turn.model);
+    let facts = turn.middle();
+    let model = turn.model;
     let Witness::Disk(witness) = facts.settings.witness else {
         return;
     };

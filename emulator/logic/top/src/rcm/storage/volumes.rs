@@ -94,7 +94,8 @@ impl Volumes {
         if self.disk(id).is_none() || is_on == on {
             return Vec::new();
         }
-        let (name, value) = (MAINTENANCE.to_owned(), Value::Dword(u32::from(on)));
+        let name = MAINTENANCE.to_owned();
+        let value = Value::Dword(u32::from(on));
         vec![Change::Hive(HiveChange::Set { key, name, value })]
     }
 

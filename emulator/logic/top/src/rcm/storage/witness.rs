@@ -63,7 +63,8 @@ impl Groups {
             && self.open
             && turn.middle().witness.is_kept_for_view()
         {
-            let (to, message) = (NodeSet::one(owner), Message::ClaimCoreGroup);
+            let to = NodeSet::one(owner);
+            let message = Message::ClaimCoreGroup;
             turn.emit(Output::Send { to, message });
         }
     }

@@ -154,7 +154,8 @@ fn a_control_code_of_a_type_that_hangs_is_told_by_its_own_event_from_2016_on() {
         world.run(seconds(2));
         world.script(app, |script| script.control = None);
         let label = "Generic Application".to_owned();
-        let (code, input) = (0x0200_000D, vec![]);
+        let code = 0x0200_000D;
+        let input = vec![];
         let request = base::RequestId(9_001);
         let command = AdminCommand::ControlType { label, code, input };
         world.tell(node(1), Input::Command { request, command });
@@ -258,7 +259,8 @@ fn a_poll_interval_that_is_set_holds_from_the_next_question_on() {
 fn checkpoints_are_in_place_before_every_online() {
     let mut build = Build::new(Generation::V2022);
     let group = build.group();
-    let (app, plain) = (build.app(group, ""), build.app(group, ""));
+    let app = build.app(group, "");
+    let plain = build.app(group, "");
     build.resource(app).checkpoints = vec![CheckpointKey {
         kind: CheckpointKind::Registry,
         name: "HKLM/Software/Demo".into(),

@@ -68,7 +68,8 @@ fn a_disk_and_what_depends_on_it_wait_for_nothing_but_arbitration() {
 fn a_cluster_that_forms_without_all_nodes_waits_for_the_missing_ones_to_have_stopped() {
     let mut build = build();
     let group = build.group();
-    let (disk, app) = (build.disk(group, 1), build.app(group, ""));
+    let disk = build.disk(group, 1);
+    let app = build.app(group, "");
     let mut world = World::new(Generation::V2022, 3, build);
     world.install(&[1, 2], true);
     let formed_at = world.now;
@@ -104,7 +105,8 @@ fn a_group_that_moves_on_before_it_has_started_still_waits() {
 fn a_node_that_finds_no_quorum_in_time_ends_what_its_hosts_run_until_it_has_it() {
     let mut build = build();
     let group = build.group();
-    let (disk, app) = (build.disk(group, 1), build.app(group, ""));
+    let disk = build.disk(group, 1);
+    let app = build.app(group, "");
     let mut world = World::formed(1, build);
     world.tell(node(1), Input::Undecided);
     world.close();

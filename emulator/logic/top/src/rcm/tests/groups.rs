@@ -37,7 +37,8 @@ fn providers_come_online_first_and_dependents_go_offline_first() {
 fn a_network_name_is_brought_online_with_the_addresses_that_are_up() {
     let mut build = build();
     let group = build.group();
-    let (one, two) = (build.ip(group), build.ip(group));
+    let one = build.ip(group);
+    let two = build.ip(group);
     let parameters = ResourceParameters::NetworkName {
         name: "FS1".into(),
         addresses: vec![],
@@ -63,7 +64,8 @@ fn a_network_name_is_brought_online_with_the_addresses_that_are_up() {
 fn a_dependent_stays_online_while_one_provider_of_an_or_list_is() {
     let mut build = build();
     let group = build.group();
-    let (one, two) = (build.app(group, ""), build.app(group, ""));
+    let one = build.app(group, "");
+    let two = build.app(group, "");
     let name = build.app(group, &format!("([{one}] or [{two}])"));
     let mut world = World::formed(1, build);
     world.admin(1, AdminCommand::OfflineResource { resource: one });
@@ -82,7 +84,8 @@ fn groups_start_by_priority_and_no_auto_start_is_left_alone() {
     build.settings(low).priority = Priority::Low;
     build.settings(high).priority = Priority::High;
     build.settings(manual).priority = Priority::NoAutoStart;
-    let (low, high) = (build.app(low, ""), build.app(high, ""));
+    let low = build.app(low, "");
+    let high = build.app(high, "");
     build.app(manual, "");
     let world = World::formed(1, build);
     assert_eq!(world.order(ResourceState::OnlinePending), vec![high, low]);
@@ -107,7 +110,8 @@ fn a_group_that_is_not_persistent_is_owned_and_stays_offline() {
 #[test]
 fn at_start_each_group_goes_to_its_first_preferred_owner() {
     let mut build = build();
-    let (preferring, indifferent) = (build.group(), build.group());
+    let preferring = build.group();
+    let indifferent = build.group();
     build.settings(preferring).preferred_owners = vec![node(3), node(2)];
     build.app(preferring, "");
     build.app(indifferent, "");
@@ -263,7 +267,8 @@ fn a_node_that_learns_that_another_owns_its_group_terminates_it_at_once() {
 #[test]
 fn only_possible_owners_that_are_not_paused_get_orphans() {
     let mut build = build();
-    let (narrow, wide) = (build.group(), build.group());
+    let narrow = build.group();
+    let wide = build.group();
     let app = build.app(narrow, "");
     build.resource(app).possible_owners = Some(nodes(&[1, 4]));
     build.app(wide, "");
@@ -309,7 +314,8 @@ fn an_orphan_that_nobody_may_own_is_reported_so_and_placed_when_somebody_may() {
 #[test]
 fn groups_that_avoid_each_other_go_to_different_nodes_while_that_is_possible() {
     let mut build = build();
-    let (one, two) = (build.group(), build.group());
+    let one = build.group();
+    let two = build.group();
     for group in [one, two] {
         build.settings(group).anti_affinity = vec!["file-servers".into()];
         build.app(group, "");

@@ -42,7 +42,8 @@ fn is_alive_is_asked_although_looks_alive_takes_longer_than_its_interval() {
 #[test]
 fn an_idle_group_proposes_and_publishes_nothing() {
     let (mut world, _) = one_app();
-    let (proposals, notices) = (world.proposals.len(), world.log.len());
+    let proposals = world.proposals.len();
+    let notices = world.log.len();
     world.run(seconds(600));
     assert_eq!(world.proposals.len(), proposals);
     assert_eq!(world.log.len(), notices);
@@ -285,7 +286,8 @@ fn a_status_report_extends_the_pending_timeout() {
 fn a_call_that_never_returns_kills_its_host_and_only_that() {
     let mut build = Build::new(Generation::V2022);
     let group = build.group();
-    let (bad, neighbour) = (build.app(group, ""), build.app(group, ""));
+    let bad = build.app(group, "");
+    let neighbour = build.app(group, "");
     let apart = build.app(group, "");
     build.resource(apart).separate_monitor = true;
     let mut world = World::formed(1, build);

@@ -140,7 +140,8 @@ fn after_each_retry_period_the_restarts_begin_again() {
 fn each_resource_that_was_given_up_is_retried_at_its_own_time() {
     let mut build = build();
     let group = build.group();
-    let (first, second) = (build.app(group, ""), build.app(group, ""));
+    let first = build.app(group, "");
+    let second = build.app(group, "");
     let mut world = World::formed(1, build);
     world.script(first, |script| script.online = Work::Fails);
     fail(&mut world, first);

@@ -90,7 +90,8 @@ fn maintenance_mode_of_a_volume_is_known_everywhere_and_ends_with_it() {
     let group = build.group();
     let resource = build.shared_disk(group, 5);
     let mut world = World::formed(2, build);
-    let (on, at) = (true, None);
+    let on = true;
+    let at = None;
     world.admin(1, AdminCommand::SetMaintenanceMode { resource, on, at });
     let in_maintenance = |world: &World, number| {
         let mut told = world.roles.iter().rev();
@@ -212,7 +213,8 @@ fn the_list_of_objects_has_every_kind() {
 }
 
 fn keep(world: &mut World, object: &Object, value: Option<Value>, create: bool) -> AdminReply {
-    let (object, name) = (object.clone(), "Ticket".to_owned());
+    let object = object.clone();
+    let name = "Ticket".to_owned();
     world.admin(
         1,
         AdminCommand::SetPrivate {
@@ -283,7 +285,8 @@ fn a_member_asked_for_its_own_tells_of_what_it_acts_for() {
         }
         reply => panic!("{reply:?}"),
     };
-    let (first, second) = (told(1), told(2));
+    let first = told(1);
+    let second = told(2);
     assert!(first.contains(&Object::Node { node: node(1) }));
     assert!(!first.contains(&Object::Group { group }));
     assert!(second.contains(&Object::Group { group }));

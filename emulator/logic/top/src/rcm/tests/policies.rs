@@ -66,8 +66,10 @@ fn an_allowed_group_starts_on_failover_and_no_more_after_the_next_cold_start() {
 
 fn one_after_the_other(delay: Duration) -> (World, ResourceId, ResourceId) {
     let mut build = build();
-    let (first, second) = (build.group(), build.group());
-    let (provider, dependent) = (build.app(first, ""), build.app(second, ""));
+    let first = build.group();
+    let second = build.group();
+    let provider = build.app(first, "");
+    let dependent = build.app(second, "");
     build.settings(first).persistent_state = false;
     let group = first;
     build.settings(second).after = vec![GroupDependency { group, delay }];
@@ -230,7 +232,8 @@ fn maintenance_is_refused_for_witnesses_programs_strangers_and_offline_disks() {
     assert_eq!(refusal(&reply), Some(code::INVALID_REQUEST));
     let mut build = build();
     let group = build.group();
-    let (disk, app) = (build.disk(group, 3), build.app(group, ""));
+    let disk = build.disk(group, 3);
+    let app = build.app(group, "");
     let mut world = World::formed(2, build);
     let cases = [
         (app, None, code::INVALID_REQUEST),

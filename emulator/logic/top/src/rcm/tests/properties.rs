@@ -59,7 +59,8 @@ fn act() -> impl Strategy<Value = Act> {
 /// Builds a group whose resources depend on lower IDs, some through an OR list of two.
 fn leaning(build: &mut Build, group: GroupId, tree: &[(u16, u16, bool)]) {
     for (i, (a, b, or)) in (0_u16..RESOURCES).zip(tree) {
-        let (a, b) = (a % (i + 1), b % (i + 1));
+        let a = a % (i + 1);
+        let b = b % (i + 1);
         let text = match (a, b, or) {
             (0, 0, _) => String::new(),
             (0, one, _) | (one, 0, _) => format!("[{one}]"),
@@ -176,7 +177,8 @@ fn the_checker_sees_planted_faults() {
     let lower = build.app(group, "");
     let upper = build.app(group, &format!("[{lower}]"));
     let model = build.model;
-    let (one, two) = (node(1), node(2));
+    let one = node(1);
+    let two = node(2);
     let mut early = Checker::default();
     let start = (Offline, OnlinePending);
     assert!(

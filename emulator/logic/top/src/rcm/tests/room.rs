@@ -170,7 +170,8 @@ fn a_queued_move_waits_until_its_target_is_resumed() {
     let group = build.group();
     build.app(group, "");
     let mut world = World::formed(2, build);
-    let (node_2, drain) = (node(2), false);
+    let node_2 = node(2);
+    let drain = false;
     world.admin(
         1,
         AdminCommand::PauseNode {
@@ -229,7 +230,8 @@ fn a_queued_move_outlives_the_node_that_owned_the_group() {
     build.app(group, "");
     build.settings(group).preferred_owners = vec![node(1), node(2)];
     let mut world = World::formed(3, build);
-    let (node_3, drain) = (node(3), false);
+    let node_3 = node(3);
+    let drain = false;
     let pause = AdminCommand::PauseNode {
         node: node_3,
         drain,
@@ -290,7 +292,8 @@ fn a_queued_move_of_a_group_that_fails_over_meanwhile_did_not_complete() {
     let app = build.app(group, "");
     build.resource(app).restart_threshold = 0;
     let mut world = World::formed(3, build);
-    let (target, drain) = (node(3), false);
+    let target = node(3);
+    let drain = false;
     world.admin(
         1,
         AdminCommand::PauseNode {

@@ -73,7 +73,8 @@ fn a_new_group_is_offline_until_somebody_brings_it_online() {
     world.admin(1, AdminCommand::OnlineGroup { group });
     world.run(seconds(1));
     assert_eq!(world.group_state(group), GroupState::Online);
-    let (lower, upper) = (resource_of(&world, "lower"), resource_of(&world, "upper"));
+    let lower = resource_of(&world, "lower");
+    let upper = resource_of(&world, "upper");
     let order = world.order(ResourceState::Online);
     assert!(
         order.ends_with(&[lower, upper]),
@@ -283,10 +284,8 @@ fn a_new_name_is_refused_where_another_has_it() {
         name: "Name".into(),
         value: Value::Text(name.into()),
     };
-    let (of_group, of_resource) = (
-        Object::Group { group },
-        Object::Resource { resource: lower },
-    );
+    let of_group = Object::Group { group };
+    let of_resource = Object::Resource { resource: lower };
     let cases = [
         (rename(of_group.clone(), "OTHER"), code::ALREADY_EXISTS),
         (rename(of_resource.clone(), "R2"), code::ALREADY_EXISTS),

@@ -47,9 +47,11 @@ fn the_core_group_moves_to_the_node_that_got_the_witness_for_quorum() {
 #[test]
 fn a_call_for_the_core_group_may_overtake_the_update_that_gives_it_away() {
     let (mut world, _) = World::with_witness(2);
-    let (from, message) = (node(1), Message::ClaimCoreGroup);
+    let from = node(1);
+    let message = Message::ClaimCoreGroup;
     world.tell(node(2), Input::Message { from, message });
-    let (group, to) = (CORE, Some(node(2)));
+    let group = CORE;
+    let to = Some(node(2));
     world.admin(1, AdminCommand::MoveGroup { group, to });
     world.run(seconds(2));
     assert_eq!(world.owner(CORE), Some(1), "called back");

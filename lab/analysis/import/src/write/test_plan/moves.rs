@@ -27,7 +27,8 @@ impl<'a> Planner<'a> {
         {
             self.explain_obstacles(core);
         }
-        let (mut sample, mut skipped) = (self.sample(guests), Vec::new());
+        let mut sample = self.sample(guests);
+        let mut skipped = Vec::new();
         for role in roles {
             let name = &role.group.name;
             let targets = match sample.remove(name).filter(|_| is_sampled) {
@@ -72,14 +73,16 @@ impl<'a> Planner<'a> {
 
     /// Returns the roles that the user has named, or else all but those of Windows.
     fn chosen_roles(&mut self) -> Vec<&'a Role<'a>> {
-        let (model, named) = (self.model, &self.plan.roles);
+        let model = self.model;
+        let named = &self.plan.roles;
         let system = model.system_groups();
         let placed: BTreeMap<_, _> = self.roles.iter().map(|it| (&it.group.name, it)).collect();
         let is_up = |node: &String| {
             let mut members = model.members();
             members.any(|it| it.name == *node && it.state == NodeState::Up)
         };
-        let (mut chosen, mut left) = (Vec::new(), BTreeMap::<_, Vec<_>>::new());
+        let mut chosen = Vec::new();
+        let mut left = BTreeMap::<_, Vec<_>>::new();
         let names = model.running().map(|it| &it.name);
         for name in names.filter(|it| named.is_empty() || named.contains(it)) {
             let why = match placed.get(name) {
@@ -106,7 +109,8 @@ impl<'a> Planner<'a> {
         let has_storage = |it: &Role<'_>| self.model.guest_storage.contains_key(&it.group.name);
         guests.retain(|it| has_storage(it) && it.targets().next().is_some());
         guests.sort_by_key(|it| (std::cmp::Reverse(it.targets().count()), it.memory));
-        let (mut tried, mut sample) = (BTreeSet::new(), BTreeMap::new());
+        let mut tried = BTreeSet::new();
+        let mut sample = BTreeMap::new();
         for guest in guests {
             let name = &guest.group.name;
             let storage = || self.model.guest_storage.get(name).into_iter().flatten();

@@ -144,9 +144,12 @@ impl<'a> Layout<'a> {
     fn of(model: &'a Model, roles: &[Role<'a>]) -> Self {
         let is_enforced =
             model.snapshot.cluster.properties.get(ENFORCED) == Some(&Value::Number(1));
-        let (mut used, mut taken, mut owners) = (BTreeMap::new(), BTreeMap::new(), BTreeMap::new());
+        let mut used = BTreeMap::new();
+        let mut taken = BTreeMap::new();
+        let mut owners = BTreeMap::new();
         for role in roles {
-            let (name, home) = (model.real_name(&role.group.name), role.home.as_str());
+            let name = model.real_name(&role.group.name);
+            let home = role.home.as_str();
             *used.entry(home).or_default() += role.memory;
             let classes = role.classes().iter().filter(|_| is_enforced);
             taken.extend(classes.map(|it| ((it.as_str(), home), name)));

@@ -79,16 +79,19 @@ impl Ending {
 
     /// Lists what differs from a serial ending.
     fn differences(&self, serial: &Self) -> Vec<String> {
-        let (own, other) = (&self.state, &serial.state);
+        let own = &self.state;
+        let other = &serial.state;
         let only_theirs = other.keys().filter(|it| !own.contains_key(*it));
         let keys = own.keys().chain(only_theirs);
         let keys = keys.filter(|it| own.get(*it) != other.get(*it));
         let show = |it: Option<&String>| it.map_or("missing", String::as_str).to_owned();
         let state = keys.map(|it| {
-            let (own, other) = (show(own.get(it)), show(other.get(it)));
+            let own = show(own.get(it));
+            let other = show(other.get(it));
             format!("{it} is {own} instead of {other}")
         });
-        let (own, other) = (self.answers, serial.answers);
+        let own = self.answers;
+        let other = serial.answers;
         let answers = (own != other).then(|| format!("the answers are {own:?}, not {other:?}"));
         answers.into_iter().chain(state).collect()
     }
@@ -233,7 +236,8 @@ fn answer(run: &Run<'_>, begun: &Begun) -> Answer {
 
 /// Returns the cluster database and the states of the nodes and groups, by name.
 fn state(run: &Run<'_>) -> BTreeMap<String, String> {
-    let (world, seen) = (run.world(), run.session.observe());
+    let world = run.world();
+    let seen = run.session.observe();
     let names = &world.plan.names;
     let mut state = BTreeMap::new();
     for (key, values) in authority(world).iter().flat_map(|it| it.hive.keys()) {

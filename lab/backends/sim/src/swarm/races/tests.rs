@@ -23,7 +23,8 @@ fn act(lab: &lab_file::model::Lab, keys: &str) -> Act {
 }
 
 fn race_in(lab: lab_file::model::Lab, trigger: &str, fault: &str) -> Race {
-    let (trigger, faults) = (act(&lab, trigger), vec![vec![act(&lab, fault)]]);
+    let trigger = act(&lab, trigger);
+    let faults = vec![vec![act(&lab, fault)]];
     Race {
         rivals: Rivals::Faults { faults, pairs: 0 },
         plan: plan(1, lab, vec![(TRIGGER_AT, trigger)]),

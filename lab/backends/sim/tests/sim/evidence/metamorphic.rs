@@ -61,14 +61,16 @@ fn witness_comes_first(plan: &mut Plan) {
 
 /// A step that stops some machines, the witness's not among them.
 fn stop_some(lab: &mut Generated) -> impl Fn(&Generated) -> String + use<> {
-    let (victims, how) = (lab.some(|it| it.role != Role::Witness), lab.machine_fault());
+    let victims = lab.some(|it| it.role != Role::Witness);
+    let how = lab.machine_fault();
     move |lab| format!("fault: {{ node: {}, do: {how} }}", lab.list(&victims))
 }
 
 #[test]
 fn a_fault_on_a_list_equals_the_same_faults_in_parallel() {
     holds(|mut lab| {
-        let (victims, how) = (lab.some(|_| true), lab.machine_fault());
+        let victims = lab.some(|_| true);
+        let how = lab.machine_fault();
         let fault = |names| format!("{{ fault: {{ node: {names}, do: {how} }} }}");
         let each = victims
             .iter()
@@ -91,7 +93,8 @@ fn a_selector_equals_the_names_that_it_picks() {
         ("all", |_| true),
     ];
     holds(|mut lab| {
-        let ((selector, picks), how) = (*lab.rng.pick(&SELECTORS).unwrap(), lab.machine_fault());
+        let (selector, picks) = *lab.rng.pick(&SELECTORS).unwrap();
+        let how = lab.machine_fault();
         let both = [selector.to_owned(), lab.list(&lab.those(picks))];
         both.map(|it| lab.text(&format!("fault: {{ node: {it}, do: {how} }}")))
     });

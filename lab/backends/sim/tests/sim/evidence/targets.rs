@@ -143,10 +143,8 @@ fn a_random_step_has_to_hit_something() {
 
 #[test]
 fn a_machine_stays_off_until_every_fault_that_keeps_it_off_has_ended() {
-    let (first, second) = (
-        fault("node: n3, do: shut-down"),
-        fault("node: n3, do: power-off, for: 1s"),
-    );
+    let first = fault("node: n3, do: shut-down");
+    let second = fault("node: n3, do: power-off, for: 1s");
     let run = run(&[&first, &second, "expect: { node: n3, is: down, for: 3m }"]);
     assert_ends(&run, Verdict::Passed, "");
 }

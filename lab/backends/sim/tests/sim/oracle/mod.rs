@@ -45,7 +45,8 @@ fn no_lab_passes_against_the_oracle() {
 
 /// Plays the labs of some seeds on all cores.
 fn search(seeds: RangeInclusive<u64>) -> Tally {
-    let (seeds, tally) = (Mutex::new(seeds), Mutex::new(Tally::default()));
+    let seeds = Mutex::new(seeds);
+    let tally = Mutex::new(Tally::default());
     let next = || seeds.lock().unwrap().next();
     let work = || {
         while let Some(seed) = next() {

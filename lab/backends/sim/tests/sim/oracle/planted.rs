@@ -68,7 +68,8 @@ fn each_rule_objects_to_its_lab() {
     let all = Rule::ALL.map(|(rule, _)| (rule, steps(rule))).into_iter();
     for (rule, [first, second]) in all.chain([(Rule::NotSo, late_in_its_step)]) {
         let outcome = trial::compare(&format!("{LAB}  - {{ {first} }}\n  - {{ {second} }}\n"));
-        let (found, findings) = (outcome.rules, outcome.findings);
+        let found = outcome.rules;
+        let findings = outcome.findings;
         assert!(found.contains(&rule), "{rule:?}: {found:?} {findings:?}");
     }
 }

@@ -63,7 +63,8 @@ fn known(lab: &Lab, steps: &[&StepKind]) -> Vec<(String, Vec<String>)> {
 }
 
 fn assert_read_back(lab: &Lab, steps: &[&StepKind]) {
-    let (context, known) = (Context::of(&lab.text).unwrap(), known(lab, steps));
+    let context = Context::of(&lab.text).unwrap();
+    let known = known(lab, steps);
     let lacks = |why: String| panic!("{}: {why}", lab.name);
     for step in steps {
         match step {

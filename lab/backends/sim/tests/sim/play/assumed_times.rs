@@ -53,10 +53,12 @@ fn starts_that_fail_count_as_assumed() {
         let times = format!("times: {{ name-start: {start}s }}");
         let report = passed(&(text("", steps) + &times));
         let outage = report.workloads[0].outages.last().unwrap();
-        let (took, assumed) = (outage.took.duration(), outage.assumed.unwrap().duration());
+        let took = outage.took.duration();
+        let assumed = outage.assumed.unwrap().duration();
         (took.as_secs(), assumed.as_secs())
     };
-    let (short, long) = (assumed(10), assumed(30));
+    let short = assumed(10);
+    let long = assumed(30);
     assert!(long.0 - short.0 >= 40, "{short:?} {long:?}");
     assert_eq!(long.1 - short.1, long.0 - short.0);
 }

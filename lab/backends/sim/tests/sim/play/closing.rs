@@ -32,10 +32,8 @@ fn an_outage_that_goes_on_says_so() {
 
 #[test]
 fn a_doubt_is_named_only_if_it_could_have_changed_the_verdict() {
-    let (kill, off) = (
-        "{ node: n1, do: kill-service }",
-        "{ node: n1, do: power-off }",
-    );
+    let kill = "{ node: n1, do: kill-service }";
+    let off = "{ node: n1, do: power-off }";
     let cable = "{ nic: n1/lan, do: down, for: 8s }";
     for (fault, limit, verdict, named) in [
         (kill, "10s", Verdict::Failed, &["killed-service"][..]),

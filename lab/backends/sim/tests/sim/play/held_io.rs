@@ -56,7 +56,8 @@ pub(super) fn passed(text: &str) -> RunReport {
 
 /// Plays `before`, and then a pause in which clients must wait and nothing may fail.
 fn survives(before: &str, fault: &str, seconds: u32) {
-    let (least, most) = (seconds - 1, seconds + 1);
+    let least = seconds - 1;
+    let most = seconds + 1;
     let report = passed(&format!(
         "{before}
   - fault: {{ {fault}, for: {seconds}s }}

@@ -100,7 +100,8 @@ fn the_summary_names_the_rule_that_keeps_something_down() {
             &format!("web: {{ {keys} {APP} }}"),
             &format!("{steps}, run: 4m, expect: {{ role: web, owners: {owners} }}"),
         );
-        let (start, end) = (format!("{who} stays down"), format!("(rule {rule})."));
+        let start = format!("{who} stays down");
+        let end = format!("(rule {rule}).");
         let is_named = text
             .lines()
             .any(|it| it.starts_with(&start) && it.ends_with(&end));

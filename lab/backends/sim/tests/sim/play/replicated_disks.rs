@@ -202,7 +202,8 @@ fn only_a_synchronous_link_delays_writes() {
         );
         report.workloads[0].writes.as_ref().unwrap().acknowledged
     };
-    let (waiting, alone) = (count(""), count(", mode: asynchronous"));
+    let waiting = count("");
+    let alone = count(", mode: asynchronous");
     assert!(waiting > 100 && alone > 8 * waiting, "{waiting} {alone}");
 }
 
@@ -289,7 +290,8 @@ fn drawn_steps(seed: u64, may_force: bool) -> String {
     let mut steps = String::new();
     for _ in 0..6 {
         let mut pick = |all: &[&'static str]| *rng.pick(all).unwrap();
-        let (site, node) = (pick(&["east", "west"]), pick(&["E1", "E2", "W1", "W2"]));
+        let site = pick(&["east", "west"]);
+        let node = pick(&["E1", "E2", "W1", "W2"]);
         let stop = pick(&["power-off", "freeze", "kill-service", "crash"]);
         let lasts = pick(&["2s", "8s", "25s", "70s"]);
         let fault = |keys: String| format!("fault: {{ {keys}, for: {lasts} }}");
@@ -311,7 +313,8 @@ fn drawn_steps(seed: u64, may_force: bool) -> String {
                 false => "do: online, role: DB1".to_owned(),
             },
         ];
-        let (step, pause) = (rng.pick(&all).unwrap(), 1 + rng.below(45_000));
+        let step = rng.pick(&all).unwrap();
+        let pause = 1 + rng.below(45_000);
         steps += &format!("\n  - {{ try: true, {step} }}\n  - run: {pause}ms");
     }
     // Whichever site has the source by now, the role can be brought up there and be read back.
@@ -325,7 +328,8 @@ fn drawn_steps(seed: u64, may_force: bool) -> String {
 /// `STRETCH_SEEDS=1-1000` chooses the seeds. Every fourth one may force a copy.
 #[test]
 fn no_write_that_was_acknowledged_while_in_sync_is_lost() {
-    let (mut turns, mut losses) = (0, 0);
+    let mut turns = 0;
+    let mut losses = 0;
     for seed in test_depth::seeds("STRETCH_SEEDS", test_depth::choose(1..=12, 1..=200)) {
         let may_force = seed % 4 == 0;
         let lab = text("", &[VERIFY], &drawn_steps(seed, may_force));
@@ -336,11 +340,13 @@ fn no_write_that_was_acknowledged_while_in_sync_is_lost() {
             Verdict::Passed,
             "{seed}\n{lab}{problems:#?}"
         );
-        let (behind, in_sync) = (times(&report, "is behind"), times(&report, "is in sync"));
+        let behind = times(&report, "is behind");
+        let in_sync = times(&report, "is in sync");
         let forced = times(&report, "forced to be the source");
         assert!(!forced.is_empty() || lost(&report) == 0, "{seed}\n{lab}");
         for range in &report.workloads[0].writes.as_ref().unwrap().lost_writes {
-            let (from, until) = (range.acknowledged_from.0, range.acknowledged_until.0);
+            let from = range.acknowledged_from.0;
+            let until = range.acknowledged_until.0;
             let fell_behind = behind.iter().rfind(|it| **it <= from);
             let is_exposed =
                 fell_behind.is_some_and(|at| !in_sync.iter().any(|it| (*at..until).contains(it)));

@@ -32,7 +32,8 @@ fn run(text: &str) -> RunReport {
 
 /// Compares a key and a step with what a running cluster says to the value.
 fn assert_agreement(release: &str, (mark, target): (&str, &str), name: &str, value: u32) {
-    let (release, entry) = (format!("release: {release}"), format!("{name}: {value}"));
+    let release = format!("release: {release}");
+    let entry = format!("{name}: {value}");
     let set = format!("do: set, property: {name}, value: {value}{target}");
     let by_step = |more| written(&[("cluster", &release)], &[&format!("{{ {set}{more} }}")]);
     // A step that expects a refusal passes its value on to the cluster.
@@ -100,10 +101,8 @@ fn what_the_release_refuses_is_an_error() {
 fn a_step_may_expect_the_refusal_or_raise_the_level_first() {
     let refused = "{ do: set, property: SameSubnetThreshold, value: 500, refused: 87 }";
     assert_eq!(run(&written(&[], &[refused])).verdict, Verdict::Passed);
-    let (old, set) = (
-        [("cluster", "release: 2012r2")],
-        "{ do: set, property: CrossSiteDelay, value: 500 }",
-    );
+    let old = [("cluster", "release: 2012r2")];
+    let set = "{ do: set, property: CrossSiteDelay, value: 500 }";
     assert!(accepted(&written(&old, &[set])).is_none());
     assert!(accepted(&written(&old, &["do: update-functional-level", set])).is_some());
 }

@@ -92,7 +92,8 @@ fn owners_and_the_window_of_failback_are_taken() {
     let lab = lab(&text(&[("role", entries)]));
     let group = &lab.cluster.groups[0];
     assert_eq!(group.owners.preferred, ["n2"]);
-    let (from_hour, to_hour) = (22, 3);
+    let from_hour = 22;
+    let to_hour = 3;
     assert_eq!(group.failback, Failback::Window { from_hour, to_hour });
 }
 

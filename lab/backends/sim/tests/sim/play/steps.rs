@@ -89,7 +89,8 @@ fn within_fails_when_its_time_is_over() {
 ");
     assert_eq!(report.verdict, Verdict::Failed);
     assert_eq!(report.failure, Some(FailureKind::Expectation));
-    let (fault, step) = (&report.steps[1], &report.steps[2]);
+    let fault = &report.steps[1];
+    let step = &report.steps[2];
     assert!((step.until.0 - fault.at.0 - 30_000.0).abs() < 1.0);
 }
 

@@ -86,7 +86,8 @@ fn only_a_failover_is_timed_from_the_fault_and_a_node_is_detected_once() {
 #[test]
 fn a_drain_ends_after_its_moves_and_a_joiner_does_not_count_by_its_old_database() {
     let told = story("{ do: drain, node: n1 }, run: 10s");
-    let (moved, drained) = (told.find("web moves"), told.find("n1 is drained"));
+    let moved = told.find("web moves");
+    let drained = told.find("n1 is drained");
     assert!(moved.is_some() && moved < drained, "{told}");
     let report = run(WEB, "fault: { node: n1, do: power-off, for: 1m }, run: 3m");
     let story = report.log.story();
@@ -113,7 +114,8 @@ fn new_machines_start_where_there_is_memory_for_them() {
 #[test]
 fn a_count_is_told_when_the_last_member_has_it() {
     let log = run(WEB, "fault: { node: n1, do: power-off }, run: 1m").log;
-    let (story, events) = (log.story(), log.events());
+    let story = log.story();
+    let events = log.events();
     let told = story.iter().find(|it| it.1.say == "Quorum: 2 of 3 votes.");
     let counts: Vec<_> = events
         .iter()
@@ -126,7 +128,8 @@ fn a_count_is_told_when_the_last_member_has_it() {
 #[test]
 fn the_votes_after_a_stop_are_told_once_the_node_is_gone() {
     let told = story("{ do: stop, node: n1 }, run: 1m");
-    let (ended, counted) = (told.find("n1 ends its"), told.find("votes from 3 to 1"));
+    let ended = told.find("n1 ends its");
+    let counted = told.find("votes from 3 to 1");
     assert!(ended.is_some() && ended < counted, "{told}");
 }
 

@@ -37,7 +37,8 @@ fn voters(world: &World) -> NodeSet {
 
 /// Sets a property to 0; whether that is accepted.
 fn clear(world: &mut World, object: Object, name: &str) -> bool {
-    let (name, value) = (name.to_owned(), Value::Dword(0));
+    let name = name.to_owned();
+    let value = Value::Dword(0);
     let command = AdminCommand::SetProperty {
         object,
         name,

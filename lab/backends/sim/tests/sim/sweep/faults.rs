@@ -42,7 +42,8 @@ struct Faults<'a> {
 
 impl Faults<'_> {
     fn of_nodes(&mut self) {
-        let (plan, timers) = (self.plan, self.node_timers());
+        let plan = self.plan;
+        let timers = self.node_timers();
         let leases = plan
             .products
             .sql
@@ -75,7 +76,8 @@ impl Faults<'_> {
     }
 
     fn of_networks(&mut self) {
-        let (lab, silent) = (self.lab, self.node_timers());
+        let lab = self.lab;
+        let silent = self.node_timers();
         let unplugged = [
             self.node_timers(),
             self.resource_timers(),
@@ -103,7 +105,8 @@ impl Faults<'_> {
     }
 
     fn of_storage(&mut self) {
-        let (lab, defaults) = (self.lab, &self.plan.defaults);
+        let lab = self.lab;
+        let defaults = &self.plan.defaults;
         let sides = || {
             lab.cluster
                 .members
@@ -117,7 +120,8 @@ impl Faults<'_> {
         ]
         .concat();
         for array in &lab.storage {
-            let (name, hold) = (&array.name, [array.io_hold.unwrap().without_path.time]);
+            let name = &array.name;
+            let hold = [array.io_hold.unwrap().without_path.time];
             self.once(format!("array: {name}, do: restart"));
             self.lasting(
                 &format!("array: {name}, do: power-off"),
@@ -145,7 +149,8 @@ impl Faults<'_> {
     }
 
     fn of_resources(&mut self) {
-        let (plan, timers) = (self.plan, self.resource_timers());
+        let plan = self.plan;
+        let timers = self.resource_timers();
         for (id, resource) in &plan.model.resources {
             let fault = |what| format!("resource: '{}', do: {what}", plan.names.of_resource(*id));
             self.once(fault("fail"));
@@ -162,7 +167,8 @@ impl Faults<'_> {
 
     /// Returns the times, from the start of a node's silence, at which the cluster acts on it.
     fn node_timers(&self) -> Vec<Duration> {
-        let (settings, defaults) = (&self.plan.settings, &self.plan.defaults);
+        let settings = &self.plan.settings;
+        let defaults = &self.plan.defaults;
         let mut later = vec![
             Duration::ZERO,
             settings.disk_challenge_wait,

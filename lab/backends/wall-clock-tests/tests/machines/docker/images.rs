@@ -141,7 +141,8 @@ fn registry(layer: Vec<u8>) -> String {
     let digest = |bytes: &[u8]| format!("sha256:{:x}", Sha256::digest(bytes));
     let kind = |name: &str| format!("application/vnd.docker.{name}");
     let refer = |name, bytes: &[u8]| {
-        let (size, digest) = (bytes.len(), digest(bytes));
+        let size = bytes.len();
+        let digest = digest(bytes);
         json!({ "mediaType": kind(name), "size": size, "digest": digest })
     };
     let architecture = &engine::ask("GET", "/version")["Arch"];

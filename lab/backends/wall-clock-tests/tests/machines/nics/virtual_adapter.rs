@@ -39,7 +39,8 @@ fn a_tcp_stream_survives_the_loss_of_either_network() {
     std::thread::scope(|scope| {
         scope.spawn(|| n1.within(move || talk(&stopped, &beat)));
         let carrier = |when: &str| {
-            let (lan, heart) = (n1.sent("lan"), n1.sent("heart"));
+            let lan = n1.sent("lan");
+            let heart = n1.sent("heart");
             while beats.try_recv().is_ok() {}
             for _ in 0..ROUNDS {
                 beats.recv_timeout(PAUSE_MAX).expect(when);
@@ -81,7 +82,8 @@ fn talk(stopped: &mpsc::Receiver<()>, beat: &mpsc::Sender<()>) {
 
 fn the_virtual_adapter_reaches_every_member_and_nobody_else() {
     let lab = Lab::up();
-    let (n1, cli) = (lab.machine("n1"), lab.machine("cli"));
+    let n1 = lab.machine("n1");
+    let cli = lab.machine("cli");
     let reaches = |address: &'static str| {
         move || {
             let address: std::net::IpAddr = address.parse().unwrap();

@@ -124,7 +124,8 @@ struct Nodes {
 impl Nodes {
     /// Keeps its program and its labs in this folder.
     fn new(folder: &std::path::Path, fault: &str) -> std::io::Result<Self> {
-        let (program, root) = (folder.join(fault), folder.join("labs"));
+        let program = folder.join(fault);
+        let root = folder.join("labs");
         symlink(std::env::current_exe()?, &program)?;
         Ok(Self { program, root })
     }

@@ -249,7 +249,8 @@ fn all_hold(on: On) {
 fn each_fails_on_sim() {
     for mutant in mutants(On::Sim) {
         let run = play(On::Sim, "honest", &lab_with([mutated(mutant)]));
-        let (verdict, own) = (run.verdict, verdicts(&run)[0].1);
+        let verdict = run.verdict;
+        let own = verdicts(&run)[0].1;
         assert_eq!([verdict, own], [Verdict::Failed; 2], "{mutant:?}");
     }
     for (limit, holds, exceeded) in LIMITS {
@@ -419,7 +420,8 @@ fn every_field_is_mutated() {
         };
         fields(tested(&read(&text).scenario).unwrap())
     };
-    let (mut all, mut changed) = (BTreeSet::new(), BTreeSet::new());
+    let mut all = BTreeSet::new();
+    let mut changed = BTreeSet::new();
     let products = PRODUCTS.iter().map(|it| (PRODUCT_LAB, it));
     for (lab, mutant) in mutants(On::Local).map(|it| (LAB, it)).chain(products) {
         for (one, other) in of(lab, original(mutant))

@@ -40,7 +40,8 @@ pub(crate) fn set_mark(lab: &Path, mark: [u8; 4]) {
 }
 
 pub(crate) fn mark(lab: &Path) -> [u8; 4] {
-    let (disk, mut mark) = (File::open(lab.join(DISK)).unwrap(), [0; 4]);
+    let disk = File::open(lab.join(DISK)).unwrap();
+    let mut mark = [0; 4];
     disk.read_exact_at(&mut mark, MARK_AT).unwrap();
     mark
 }

@@ -12,7 +12,8 @@ use crate::local::bench::{Bench, LAB, kill, wait};
 #[test]
 fn a_failed_run_warns_that_its_timers_were_late() {
     let bench = Bench::new("local");
-    let (started, resumed) = (bench.file("started"), bench.file("resumed"));
+    let started = bench.file("started");
+    let resumed = bench.file("resumed");
     let scenario = format!(
         "scenario:
   - expect: {{ node: n1, exec: touch {}, within: 90s }}

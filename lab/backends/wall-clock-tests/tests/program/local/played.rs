@@ -54,10 +54,8 @@ fn a_faster_run_names_its_speed_and_an_interrupted_one_leaves_no_report() {
 #[test]
 fn quorum_from_before_a_fault_passes_neither_a_run_nor_the_command_expect() {
     let bench = &Bench::new("local");
-    let (majority_off, quorate) = (
-        "{ node: [n2, n3], do: power-off }",
-        "{ cluster: quorate, within: 5s }",
-    );
+    let majority_off = "{ node: [n2, n3], do: power-off }";
+    let quorate = "{ cluster: quorate, within: 5s }";
     let scenario = format!(
         "scenario:
   - expect: [{{ node: all, is: up, within: 90s }}, {{ group: app, is: online, within: 90s }}]

@@ -23,7 +23,8 @@ scenario:
 #[test]
 fn a_secret_that_a_program_prints_reaches_no_report() {
     let bench = Bench::new("local");
-    let (lab, folder) = (bench.file("secrets.lab.yaml"), bench.file("out"));
+    let lab = bench.file("secrets.lab.yaml");
+    let folder = bench.file("out");
     fs::write(&lab, LAB).unwrap();
     fs::write(bench.file("app.env"), "APP_KEY=File.s3cret\n").unwrap();
     let mut run = bench.command(&["run", "--backend", "local", "--windows-logs", "--report"]);

@@ -92,7 +92,8 @@ fn nothing_of_the_victim_lands_after_preempt_and_abort_is_good() {
     slow.parameters.immediate_data = false;
     slow.parameters.initial_r2t = true;
     let mut dice = Dice(0x00c0_ffee_1234_5678);
-    let (mut aborted, mut rounds_with_aborts) = (0, 0);
+    let mut aborted = 0;
+    let mut rounds_with_aborts = 0;
     for round in 0..rounds("LOOKSALIVE_ABORTS", 150) {
         let mut victim = target.connect_as(&slow).unwrap();
         out(&mut attacker, Out::register_and_ignore(Some(key(1))));

@@ -119,7 +119,8 @@ fn acknowledged_reservations_survive_kill_9() {
     let state = tempfile::tempdir().unwrap();
     let mut dice = Dice(0x5eed_1234_5678_9abc);
     let mut model = Model::new();
-    let (mut acknowledged_last, mut was_under_way) = (0, 0);
+    let mut acknowledged_last = 0;
+    let mut was_under_way = 0;
     for round in 0..rounds("LOOKSALIVE_KILLS", 15) {
         let target = Target::start(state.path(), &[]);
         let mut clients = NODES.map(|who| target.connect(who));

@@ -139,7 +139,8 @@ fn a_file_of_the_user_in_the_state_folder_is_refused_and_stays() {
 #[test]
 fn an_image_that_has_gone_missing_is_not_replaced_by_a_blank_one() {
     let folder = tempfile::tempdir().unwrap();
-    let (first, second) = ("0=1MiB,file=first.img", "1=1MiB,file=second.img");
+    let first = "0=1MiB,file=first.img";
+    let second = "1=1MiB,file=second.img";
     serve_once(&folder, &[first]);
     serve_once(&folder, &[first, second]);
     let image = folder.path().join("second.img");

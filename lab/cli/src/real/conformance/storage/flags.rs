@@ -97,7 +97,9 @@ impl Flags {
             users: self.users.clone(),
             secrets: secrets.collect::<Result<_, _>>()?,
         };
-        let (names, users, secrets) = (&self.initiators, self.users.len(), accounts.secrets.len());
+        let names = &self.initiators;
+        let users = self.users.len();
+        let secrets = accounts.secrets.len();
         let is_known = |at: &usize| {
             names[..*at]
                 .iter()

@@ -7,7 +7,8 @@ use super::*;
 
 /// Deletes the network name, and returns the ids of the events about failed clean-up.
 fn deleted(lab: &mut Lab) -> Vec<u16> {
-    let (asker, parameters) = (lab.asker(FS1), lab.parameters(FS1));
+    let asker = lab.asker(FS1);
+    let parameters = lab.parameters(FS1);
     let answer = lab.names.control(&asker, &parameters, RESOURCE_DELETE, &[]);
     let report = NameReport::of_answer(&answer.unwrap().0);
     report.events.iter().map(|it| it.number).collect()

@@ -45,7 +45,8 @@ pub(in crate::resolve) fn of_step(
     };
     let span = |key| spec.act.get(key).map_or(spec.span, |it| it.span);
     respell(target, name, cx, decoder);
-    let (owner, known) = (owner(target.kind), properties_of(target, cx));
+    let owner = owner(target.kind);
+    let known = properties_of(target, cx);
     let mut validator = Validator::new(cx.lab, decoder);
     let rows: Vec<_> = known
         .iter()

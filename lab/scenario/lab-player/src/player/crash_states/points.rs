@@ -166,7 +166,9 @@ fn rarest_first<'p, K: Ord>(points: impl Iterator<Item = (K, &'p Point)>) -> Vec
 }
 
 fn points(recording: &Recording, acknowledgements: &[Timestamp]) -> Vec<Point> {
-    let (mut points, mut counted, mut flushed_at) = (Vec::new(), 0, Timestamp::ZERO);
+    let mut points = Vec::new();
+    let mut counted = 0;
+    let mut flushed_at = Timestamp::ZERO;
     let mut unflushed: Vec<usize> = Vec::new();
     for (place, event) in recording.events.iter().enumerate() {
         if !event.blocks.is_empty() {
@@ -195,7 +197,8 @@ fn pattern(recording: &Recording, point: &Point) -> [Option<u32>; 3] {
         .iter()
         .map(|it| &recording.events[*it].blocks);
     let blocks: u64 = writes.map(|it| it.end - it.start).sum();
-    let (acknowledged, writes) = (point.acknowledged, point.unflushed.len());
+    let acknowledged = point.acknowledged;
+    let writes = point.unflushed.len();
     [
         acknowledged.checked_ilog2(),
         writes.checked_ilog2(),

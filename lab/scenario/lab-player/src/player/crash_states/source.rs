@@ -209,14 +209,16 @@ impl<'s> Source<'s> {
         let Some((place, state)) = self.states.get(self.mounted - 1) else {
             return Ok(None);
         };
-        let (world, events) = (world_of(testbed.target)?, &self.recordings[*place].events);
+        let world = world_of(testbed.target)?;
+        let events = &self.recordings[*place].events;
         disks(world)?.mount_state(server.owner, *place, state)?;
         world.note_step(&format!(
             "crash state {} of {}",
             self.mounted,
             self.states.len()
         ));
-        let (at, names) = (events[state.events].at, &world.plan.names);
+        let at = events[state.events].at;
+        let names = &world.plan.names;
         let expected = |it: &Record| Some(it.command_client()?.expected_at(it.name(), at));
         let unflushed = |&(place, (start, end)): &(usize, (u64, u64))| {
             let event = &events[place];

@@ -27,7 +27,8 @@ impl CommandClient {
         suspects: Suspects<'_>,
         further_doubt: impl FnOnce() -> Option<String>,
     ) -> Writes {
-        let (history, stored) = (&self.history, self.final_read());
+        let history = &self.history;
+        let stored = self.final_read();
         let lost_writes = self.lost(suspects);
         let acknowledged = self.acknowledged().count();
         let applied = |stored: &Ranges| {
@@ -95,10 +96,8 @@ impl CommandClient {
 
     fn anomaly(&self, anomaly: Anomaly) -> Option<AnomalySeen> {
         let found = self.history.found(anomaly);
-        let (first, values) = (
-            found.values().min(),
-            found.keys().copied().collect::<Ranges>(),
-        );
+        let first = found.values().min();
+        let values = found.keys().copied().collect::<Ranges>();
         let (at, what) = match anomaly {
             Anomaly::DamagedRecord => {
                 let (at, line) = self.history.damaged.as_ref()?;

@@ -22,7 +22,8 @@ pub(crate) struct Objection {
 impl CommandClient {
     /// Returns the numbers that the store must and may have after a power loss at this time.
     pub(crate) fn expected_at(&self, workload: &str, at: Timestamp) -> Expected {
-        let (writes, values) = (&self.history.writes, &self.history.values);
+        let writes = &self.history.writes;
+        let values = &self.history.values;
         // Omit values that the real disk has lost; those are reported as lost writes.
         let known = values
             .iter()

@@ -277,7 +277,8 @@ fn a_burst_keeps_its_clients_busy_and_does_not_flood_a_server_that_is_down() {
 
 #[test]
 fn the_write_latency_follows_the_client_and_ignores_one_delayed_write() {
-    let (mut test, slow) = (Test::new(), Duration::from_millis(900));
+    let mut test = Test::new();
+    let slow = Duration::from_millis(900);
     assert_eq!(test.client.write_latency(), Duration::ZERO);
     test.run(1_000).with(|it| it.latency = slow).run(200);
     test.with(|it| it.latency = LATENCY).run(900);
@@ -302,15 +303,18 @@ fn every_generated_defect_breaks_its_own_rule_and_no_sound_run_breaks_any() {
         "no-duplicate",
     ];
     for seed in 0..100 {
-        let (mut rng, mut test) = (base::Rng::new(seed, 1), Test::new());
-        let (rule, round) = (*rng.pick(&rules).unwrap(), rng.below(5));
+        let mut rng = base::Rng::new(seed, 1);
+        let mut test = Test::new();
+        let rule = *rng.pick(&rules).unwrap();
+        let round = rng.below(5);
         for this in 0..5 {
             let now = test.run(1_100).read().server.now;
             test.client.burst(now, now + Duration::from_millis(300), 3);
             test.run(rng.between(1, 299))
                 .fault(|it| it.is_down = true)
                 .run(rng.below(1_500));
-            let (victim, planted) = (rng.between(1, 5).cast_signed(), this == round);
+            let victim = rng.between(1, 5).cast_signed();
+            let planted = this == round;
             test.failover(|it| {
                 it.is_down = false;
                 match rule {

@@ -63,7 +63,9 @@ impl Run {
     }
 
     fn goes_to(&mut self, to: NodeId) -> &mut Self {
-        let (group, from, cause) = (self.role, None, StateChangeCause::Failover);
+        let group = self.role;
+        let from = None;
+        let cause = StateChangeCause::Failover;
         self.log(EntryKind::Notice(
             to,
             Notice::GroupMoved {
@@ -76,7 +78,9 @@ impl Run {
     }
 
     fn state(&mut self, node: NodeId, to: ResourceState) -> &mut Self {
-        let (resource, from, cause) = (self.program, ResourceState::Offline, Default::default());
+        let resource = self.program;
+        let from = ResourceState::Offline;
+        let cause = Default::default();
         self.log(EntryKind::Notice(
             node,
             Notice::ResourceState {
@@ -98,8 +102,10 @@ impl Run {
     }
 
     fn fault(&mut self, fault: Fault) -> &mut Self {
-        let (at, id) = (self.now(), FaultId(self.steps.len() as u64));
-        let (place, text) = (String::new(), text(fault));
+        let at = self.now();
+        let id = FaultId(self.steps.len() as u64);
+        let place = String::new();
+        let text = text(fault);
         let step = StepRef {
             row: 0,
             at: at.into(),

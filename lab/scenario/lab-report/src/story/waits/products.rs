@@ -52,10 +52,8 @@ impl Products {
             return;
         };
         let subject = Subject::Resource(resource);
-        let (here, anywhere) = (
-            (Some(node), Slot::Product, subject),
-            (None, Slot::Product, subject),
-        );
+        let here = (Some(node), Slot::Product, subject);
+        let anywhere = (None, Slot::Product, subject);
         if matches!(
             event,
             ProductEvent::GuestBooted | ProductEvent::LiveMigrationCompleted

@@ -11,7 +11,8 @@ use crate::session::Pick;
 
 impl Inspector<'_> {
     pub(super) fn dns(&self, name: &str, wanted: &BTreeSet<String>) -> Found {
-        let (label, world) = (self.session.lab().dns_label(name), self.session.world());
+        let label = self.session.lab().dns_label(name);
+        let world = self.session.world();
         let found = world.outside.resolve(label).into_iter();
         let answers = world.outside.names().is_running(&world.networks);
         let found: BTreeSet<String> = found.filter(|_| answers).collect();

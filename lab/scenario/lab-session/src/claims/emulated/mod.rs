@@ -98,7 +98,8 @@ impl Inspector<'_> {
                     NodeClaim::Standing(wanted) => (standing == wanted, standing.label()),
                 };
                 if !fits {
-                    let (node, by) = (names.of_node(*node), names.of_node(by));
+                    let node = names.of_node(*node);
+                    let by = names.of_node(by);
                     return Err(format!("{node} is {} for {by}", found.to_lowercase()));
                 }
             }

@@ -83,8 +83,8 @@ impl Inspector<'_> {
             for (network, _) in adapters.filter(|(network, _)| networks.contains(network)) {
                 let state = self.nic_state(node, *network)?;
                 if state != is {
-                    let (node, network) =
-                        (plan.names.of_node(node), plan.names.of_network(*network));
+                    let node = plan.names.of_node(node);
+                    let network = plan.names.of_network(*network);
                     return Err(format!("{node}/{network} is {}", state.label()));
                 }
                 found = Ok(());
@@ -101,10 +101,8 @@ impl Inspector<'_> {
     }
 
     fn network_state(&self, network: NetworkId) -> Result<NetworkState, String> {
-        let (member, networks) = (
-            member(self.session.world())?,
-            &self.session.world().networks,
-        );
+        let member = member(self.session.world())?;
+        let networks = &self.session.world().networks;
         if !self.is_unmonitored(network) {
             return Ok(member
                 .networks
@@ -134,7 +132,8 @@ impl Inspector<'_> {
     }
 
     fn nic_state(&self, node: NodeId, network: NetworkId) -> Result<InterfaceState, String> {
-        let (member, world) = (member(self.session.world())?, self.session.world());
+        let member = member(self.session.world())?;
+        let world = self.session.world();
         let is_counted = member.view.is_some_and(|(_, it)| it.contains(node));
         let is_spare = !world.plan.all().contains(node);
         let is_unmonitored = self.is_unmonitored(network);

@@ -21,7 +21,8 @@ impl Inspector<'_> {
     ) -> Found {
         let id = lookup::resource(&self.session.world().plan, group, resource).map_err(text)?;
         let nodes = self.session.expected_nodes(nodes).map_err(text)?;
-        let (world, plan) = (self.session.world(), &self.session.world().plan);
+        let world = self.session.world();
+        let plan = &self.session.world().plan;
         let model = world.outside.products().availability_group(id);
         nodes.into_iter().try_for_each(|node| {
             let name = plan.names.of_node(node);
@@ -72,10 +73,8 @@ impl Inspector<'_> {
     }
 
     pub(super) fn pool(&self, array: &str, is: PoolState) -> Found {
-        let (place, world) = (
-            lookup::array(&self.session.world().plan, array).map_err(text)?,
-            self.session.world(),
-        );
+        let place = lookup::array(&self.session.world().plan, array).map_err(text)?;
+        let world = self.session.world();
         let mut disks = world.plan.disks.iter().filter(|disk| disk.array == place);
         match world.outside.products().spaces().pool(place) {
             state if state != is => Err(format!("pool {array} is {state}")),

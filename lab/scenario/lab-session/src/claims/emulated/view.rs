@@ -194,7 +194,8 @@ fn owner_during_handover(world: &dyn Backend, group: GroupId, owners: NodeSet) -
                 .get(&group)
                 .is_some_and(|row| row.owner == it.node)
         });
-    let (one, other) = (reports.next()?, reports.next()?);
+    let one = reports.next()?;
+    let other = reports.next()?;
     let is_starting = world
         .plan
         .model

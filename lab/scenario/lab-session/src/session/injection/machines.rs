@@ -30,7 +30,8 @@ pub(super) fn of(station: Station, fault: Option<MachineFault>, world: &dyn Back
 /// Returns the result if the state before the fault already determines it.
 fn known(fault: MachineFault, before: &MachineSeen) -> Option<Impact> {
     use MachineFault as F;
-    let (is_off, has_service) = (before.boot.is_none(), !before.services.is_empty());
+    let is_off = before.boot.is_none();
+    let has_service = !before.services.is_empty();
     Some(match fault {
         F::PowerOff | F::ShutDown if is_off => Impact::hit("it was off already"),
         F::StopService if !has_service => Impact::hit("its cluster service was stopped already"),
@@ -49,7 +50,8 @@ fn known(fault: MachineFault, before: &MachineSeen) -> Option<Impact> {
 
 impl Probe {
     pub(super) fn check(&self, world: &dyn Backend) -> Impact {
-        let (before, now) = (&self.before, world.inspect(self.station));
+        let before = &self.before;
+        let now = world.inspect(self.station);
         let is_service_gone = before.services.is_disjoint(&now.services);
         let went_down = now.boot != before.boot && is_service_gone;
         let (is_hit, hit, pending) = match self.fault {

@@ -201,7 +201,8 @@ fn listed(stations: Stations, world: &dyn Backend) -> String {
 
 impl Probe {
     pub(super) fn check(&self, world: &dyn Backend) -> Impact {
-        let (networks, mut rules) = (&world.networks, self.rules.iter().copied());
+        let networks = &world.networks;
+        let mut rules = self.rules.iter().copied();
         match self.is_made {
             true => Impact::shown(rules.all(|it| shows(it, networks)), &self.observed),
             false if rules.any(|it| stays(it, networks)) => {

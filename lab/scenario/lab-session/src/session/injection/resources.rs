@@ -34,7 +34,8 @@ pub(super) fn of(resource: ResourceId, fault: Fault, world: &dyn Backend) -> Tar
 
 impl Probe {
     pub(super) fn check(&self, world: &dyn Backend) -> Impact {
-        let (resource, plan) = (self.resource, &world.plan);
+        let resource = self.resource;
+        let plan = &world.plan;
         let Some(settings) = plan.model.resources.get(&resource) else {
             return Impact::missed("it was deleted");
         };
@@ -83,7 +84,8 @@ impl Probe {
 /// the check of that fault. These services are models in this process, so a fault has hit if the
 /// thing that it affects exists.
 pub(super) fn of_directory(fault: DirectoryFault, world: &dyn Backend) -> Target {
-    let (plan, directory) = (&world.plan, world.outside.names());
+    let plan = &world.plan;
+    let directory = world.outside.names();
     let has_domain = plan.directory.as_ref().is_some_and(|it| it.has_accounts);
     let (name, exists, lack) = match fault {
         DirectoryFault::Dns(_) | DirectoryFault::DnsSlow(_) => ("dns", true, ""),
@@ -116,7 +118,8 @@ pub(super) fn of_directory(fault: DirectoryFault, world: &dyn Backend) -> Target
 }
 
 pub(super) fn of_product(fault: ProductFault, world: &dyn Backend) -> Target {
-    let (names, products) = (&world.plan.names, &world.plan.products);
+    let names = &world.plan.names;
+    let products = &world.plan.products;
     let (name, exists, lack) = match fault {
         ProductFault::Sql(resource, node, _) => (
             format!("{} on {}", names.of_resource(resource), names.of_node(node)),

@@ -40,7 +40,8 @@ pub(super) fn draw(words: &mut Words) -> String {
     let machines = machines(words);
     let roles = roles(words);
     let witness = witness(words);
-    let (storage, workload) = (storage(words), workload(words));
+    let storage = storage(words);
+    let workload = workload(words);
     let directory = directory(&workload, words);
     let limits = match has_limit {
         true => "invariants: { limits: { failover-p99: <10s|1m|3m> } }\n",

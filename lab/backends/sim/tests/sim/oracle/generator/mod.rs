@@ -93,6 +93,7 @@ fn follow_step(steps: &mut Vec<String>, expects: bool, words: &mut Words) {
 
 fn draw_expectation(words: &mut Words) -> String {
     let table = words.weighted(&[(3, SERVICE_CLAIMS), (2, CLAIMS)]);
-    let (claim, timing) = (words.draw(table), words.draw(TIMINGS));
+    let claim = words.draw(table);
+    let timing = words.draw(TIMINGS);
     format!("expect: {{ {claim}{timing} }}")
 }

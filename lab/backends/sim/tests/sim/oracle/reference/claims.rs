@@ -35,7 +35,8 @@ pub(super) struct Memory {
 impl Client<'_> {
     /// Answers a claim.
     pub(super) fn answer(&self, claim: &Claim, memory: &Memory) -> Answer {
-        let (world, names) = (self.world, &self.world.plan.names);
+        let world = self.world;
+        let names = &self.world.plan.names;
         let spaces = world.outside.products().spaces();
         match claim {
             Claim::Cluster { is, at } => self.cluster(*is, at.as_ref()),
@@ -98,7 +99,8 @@ impl Client<'_> {
                 self.ask(|it| it.interfaces.get(&nic).unwrap_or(&InterfaceState::Up) == is)
             }
             Claim::Node { nodes, is, at } => {
-                let (nodes, at) = (self.named(Some(nodes)), at.as_ref().map(|it| self.node(it)));
+                let nodes = self.named(Some(nodes));
+                let at = at.as_ref().map(|it| self.node(it));
                 Answer::all(nodes.iter().map(|it| self.node_is(it, *is, at)))
             }
             Claim::Vote { nodes, has_vote } => self.ask(|it| {

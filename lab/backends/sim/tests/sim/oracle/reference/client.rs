@@ -218,7 +218,8 @@ impl Client<'_> {
     }
 
     fn commit(&self, resource: ResourceId, node: NodeId) -> Answer {
-        let (products, now) = (self.world.outside.products(), self.world.now());
+        let products = self.world.outside.products();
+        let now = self.world.now();
         let group = products.availability_group(resource);
         match group.and_then(|it| it.commit(node, now)) {
             Some(_) => Answer::Yes,
@@ -242,7 +243,8 @@ impl Client<'_> {
 
     /// Returns the machines that have what a resource stands for, working or not.
     pub(super) fn hosts(&self, resource: ResourceId) -> NodeSet {
-        let (world, products) = (self.world, self.world.outside.products());
+        let world = self.world;
+        let products = self.world.outside.products();
         let holder = match self.parameters(resource) {
             Some(ResourceParameters::PhysicalDisk { disk, .. }) => world.holder(*disk),
             Some(ResourceParameters::FileShareWitness) => world.share().and_then(|it| it.holder()),

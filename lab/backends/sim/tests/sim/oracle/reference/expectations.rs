@@ -83,9 +83,11 @@ impl<'a> Expected<'a> {
     }
 
     fn without_within(&self) -> Option<Objection> {
-        let (record, timing) = (self.record, self.expectation.timing);
+        let record = self.record;
+        let timing = self.expectation.timing;
         let start = self.covered_from();
-        let (first, begin) = (record.first_sample(start), record.begins[start]);
+        let first = record.first_sample(start);
+        let begin = record.begins[start];
         if let Some(cause) = self.reading.denial(self.answers[first]) {
             return Some(self.object(Rule::NotSo, Some(cause), begin));
         }
@@ -134,7 +136,8 @@ impl<'a> Expected<'a> {
 
     /// Turns the answers to a workload's requests into those to the claim that it has paused.
     fn pauses(&self, least: Duration) -> Vec<Answer> {
-        let (samples, workload) = (&self.record.samples, &self.record.lab.workloads[0]);
+        let samples = &self.record.samples;
+        let workload = &self.record.lab.workloads[0];
         // The workload sees each end of an outage up to one request late, and a file server
         // answers from its memory for a second.
         let error = 3 * workload.every + TICK;

@@ -110,7 +110,8 @@ impl Record<'_> {
     /// failovers, so the limit holds for each.
     fn slow_failover(&self, role: GroupId, reading: Reading) -> Option<Objection> {
         let limit = self.lab.invariants.failover_max?;
-        let (samples, end) = (&self.samples, self.samples.last()?.at);
+        let samples = &self.samples;
+        let end = self.samples.last()?.at;
         let seen = |place: usize| &samples[place].roles[&role];
         let serves = |place| Answer::any(seen(place).serves.iter().copied());
         let periods = series::periods(samples, 0..samples.len(), reading, serves);

@@ -42,7 +42,8 @@ pub(super) struct Period {
 impl Period {
     /// Tells whether a request between two times was not answered.
     pub(super) fn denies(&self, from: Duration, to: Duration, reading: Reading) -> bool {
-        let (from, to) = (from.max(self.from), to.min(self.to));
+        let from = from.max(self.from);
+        let to = to.min(self.to);
         let ticks = from.as_nanos() / TICK.as_nanos();
         let is_seen = match reading {
             Reading::Lenient => (ticks + 1) * TICK.as_nanos() < to.as_nanos(),

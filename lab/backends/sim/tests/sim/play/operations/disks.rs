@@ -141,7 +141,8 @@ fn a_volume_returns_to_available_storage_on_another_node_as_the_same_resource() 
     cluster.step("move, group: Available Storage, to: n3");
     cluster.step("remove-volume, resource: Cluster Disk 2");
     cluster.has_disk("san/free", "Available Storage/Cluster Disk 2", Online);
-    let (after, snapshot) = (cluster.disk("san/free"), cluster.snapshot());
+    let after = cluster.disk("san/free");
+    let snapshot = cluster.snapshot();
     assert_eq!((after.id, after.shared_volume), (before.id, false));
     assert_eq!(snapshot.group("Cluster Disk 2"), None);
     assert_eq!(snapshot.disks[1].holder.as_deref(), Some("n3"));

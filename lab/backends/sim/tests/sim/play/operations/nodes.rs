@@ -132,7 +132,8 @@ fn interrupt(after: Duration, how: Interruption, hits_evicted: bool) -> (bool, b
     machines::thaw(world, victim).unwrap();
     (0..5).for_each(|_| cluster.settle());
 
-    let (settings, context) = (Settings::read(&cluster.database()), (after, how, victim));
+    let settings = Settings::read(&cluster.database());
+    let context = (after, how, victim);
     let is_evicted = !settings.nodes.contains_key(&node);
     assert!(settings.newcomers.is_empty(), "{context:?}");
     let members = settings.nodes.keys().copied().collect();
@@ -166,7 +167,8 @@ fn force_quorum_on_evicted(after: Duration) -> bool {
     world.run_to(world.now() + after);
     machines::power_off(world, other);
     cluster.settle();
-    let (world, nodes) = (cluster.0.world_mut(), NodeSet::one(node));
+    let world = cluster.0.world_mut();
+    let nodes = NodeSet::one(node);
     machines::start_with(world, node, StartMode::ForceQuorum { nodes });
     let was_marked = world.run_until(world.now() + MINUTE, |it| is_marked(it, node, node));
     cluster.settle();

@@ -102,7 +102,8 @@ fn the_snapshot_names_the_endpoint_that_is_the_witness_now() {
 #[test]
 fn a_cluster_of_2003_keeps_its_quorum_model() {
     let mut cluster = Cluster::of(&lab_with("generation: 2003\n  witness: { disk: san/vote }"));
-    let (witness, disk_only) = (Witness::None, false);
+    let witness = Witness::None;
+    let disk_only = false;
     let none = serde_json::json!(admin_api::Operation::SetQuorum { witness, disk_only });
     assert_eq!(
         cluster.refusal(&none.to_string()),

@@ -13,10 +13,8 @@ fn ends(right: Verdict, steps: &str) {
 
 #[test]
 fn a_state_counts_once_settled_whatever_the_order() {
-    let (fault, expect) = (
-        "fault: { node: n1, do: power-off }",
-        "expect: { role: app, node: n2 }",
-    );
+    let fault = "fault: { node: n1, do: power-off }";
+    let expect = "expect: { role: app, node: n2 }";
     ends(
         Passed,
         &format!("- parallel: [{{ {fault} }}, {{ {expect} }}]"),

@@ -161,7 +161,8 @@ impl Test {
     /// Injects a fault after which the server starts on the next node.
     pub(super) fn failover(&mut self, change: impl FnOnce(&mut Server)) -> &mut Self {
         self.fault(change);
-        let (at, count) = (self.server.now, self.failovers.len());
+        let at = self.server.now;
+        let count = self.failovers.len();
         self.failovers.push(Explained {
             at,
             failover: FailoverRef {
@@ -183,7 +184,8 @@ impl Test {
 
     pub(super) fn result(&mut self) -> Writes {
         assert!(self.run(10_000).client.is_done());
-        let (steps, failovers) = (&self.faults, &self.failovers);
+        let steps = &self.faults;
+        let failovers = &self.failovers;
         self.client.assess(Suspects { steps, failovers }, || None)
     }
 

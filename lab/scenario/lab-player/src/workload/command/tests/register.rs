@@ -61,7 +61,8 @@ fn a_failed_write_may_take_effect_late() {
 #[test]
 fn a_crash_state_has_the_latest_value_or_a_later_one() {
     let mut test = Test::register();
-    let (latest, at) = (test.run(600).server.numbers[0], test.server.now);
+    let latest = test.run(600).server.numbers[0];
+    let at = test.server.now;
     let expected = test.run(500).client.expected_at("w", at);
     let passes = |text: &str| {
         test.client

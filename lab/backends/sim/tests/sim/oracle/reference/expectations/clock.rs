@@ -27,7 +27,8 @@ impl Expected<'_> {
 
     /// Returns the item from whose start `within` counts.
     pub(super) fn counted_from(&self) -> usize {
-        let (record, first) = (self.record, self.watched_from());
+        let record = self.record;
+        let first = self.watched_from();
         // The faults of `random` are not written, and its end is that of a wait.
         let acts = |it: &usize| record.items[*it].1.disturbs() && record.sources[*it].1.is_some();
         match () {

@@ -17,7 +17,8 @@ use super::{Expected, ROUNDING};
 impl Expected<'_> {
     /// Returns why an expectation that was decided at `ended` must not pass.
     pub(super) fn by_one_rule(&self, ended: Duration) -> Option<Objection> {
-        let (record, timing) = (self.record, self.expectation.timing);
+        let record = self.record;
+        let timing = self.expectation.timing;
         let is_once = self.is_once();
         let is_event = matches!(
             self.expectation.claim,
@@ -92,7 +93,8 @@ impl Expected<'_> {
 
     /// Tells whether a period began after `ended`, for a reason that a settled cluster may have.
     fn has_own_cause(&self, period: &Period, ended: Duration) -> bool {
-        let (samples, text) = (&self.record.samples, &self.record.lab.text);
+        let samples = &self.record.samples;
+        let text = &self.record.lab.text;
         let then = &samples[samples
             .partition_point(|it| it.at + ROUNDING < ended)
             .max(self.record.first_sample(self.watched_from()))
@@ -114,7 +116,8 @@ impl Expected<'_> {
 
     /// Returns the samples whose outages a limit covers.
     fn covered(&self, ended: Duration) -> (Range<usize>, bool) {
-        let (record, all) = (self.record, self.record.samples.len());
+        let record = self.record;
+        let all = self.record.samples.len();
         let step = record.items[self.item].0;
         let in_step = record.items[step..self.item]
             .iter()
@@ -140,7 +143,8 @@ impl Expected<'_> {
         let (places, is_lasting) = self.covered(ended);
         let longest = |reading: Reading| {
             // An outage counts whole, if the client is sure to notice it after the limit's start.
-            let (samples, mut first) = (&self.record.samples, places.start);
+            let samples = &self.record.samples;
+            let mut first = places.start;
             let is_out = |place: usize| reading.denial(self.answers[place]).is_some();
             let noticed = samples[first].at + error;
             let mut soon = (first..places.end).take_while(|it| samples[*it].at <= noticed);
@@ -155,10 +159,8 @@ impl Expected<'_> {
                 .filter(|it| it.denial.is_some() && (is_lasting || !self.has_own_cause(it, ended)));
             outages.map(|it| it.to - it.from).max().unwrap_or_default()
         };
-        let (sure, possible) = (
-            longest(Reading::Lenient).saturating_sub(error),
-            longest(Reading::Strict) + error,
-        );
+        let sure = longest(Reading::Lenient).saturating_sub(error);
+        let possible = longest(Reading::Strict) + error;
         let (low, high) = match self.reading {
             Reading::Lenient => (possible, sure),
             Reading::Strict => (sure, possible),
