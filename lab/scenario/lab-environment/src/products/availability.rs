@@ -166,24 +166,24 @@ impl AvailabilityGroup {
             .any(|it| it.request.called(request));
     }
 
-    pub(super) fn update(&mut self, id: ResourceId, of: &SqlServer, turn: &mut Update<'_>) {
-        self.replicate(of, turn.now);
+    pub(super) fn update(&mut self, id: ResourceId, of: &SqlServer, update: &mut Update<'_>) {
+        self.replicate(of, update.now);
         for node in of.nodes().iter() {
             self.replicas
                 .entry(node)
                 .or_default()
-                .refresh(id, node, of, turn);
-            self.update_role(id, node, of, turn);
+                .refresh(id, node, of, update);
+            self.update_role(id, node, of, update);
         }
         for node in self.primaries().iter() {
-            self.update_primary(id, node, of, turn);
+            self.update_primary(id, node, of, update);
         }
-        self.replicate(of, turn.now);
+        self.replicate(of, update.now);
         for node in of.nodes().iter() {
-            self.update_and_log(id, node, turn);
+            self.update_and_log(id, node, update);
         }
         let host = self.instance_to_follow(of);
-        self.follower.update(id, host, turn);
+        self.follower.update(id, host, update);
     }
 
     /// Finds the node to which the group's role must move to follow its primary: the node that now
@@ -247,21 +247,27 @@ impl AvailabilityGroup {
 
     /// Ends the term of the primary on `node` when the group's resource stops there or the lease
     /// expires, and begins a term when the resource comes online there.
-    fn update_role(&mut self, id: ResourceId, node: NodeId, of: &SqlServer, turn: &mut Update<'_>) {
+    fn update_role(
+        &mut self,
+        id: ResourceId,
+        node: NodeId,
+        of: &SqlServer,
+        update: &mut Update<'_>,
+    ) {
         let Some(replica) = self.replicas.get_mut(&node) else {
             return;
         };
         if let Some(mut primary) = self.primaries.remove(&node) {
             // A primary outlives a killed cluster service until its lease expires, because SQL
             // Server is not notified.
-            let goes_on = primary.has_host || turn.inputs.killed.contains(node);
-            if !goes_on || !turn.is_up(id, node) {
+            let goes_on = primary.has_host || update.inputs.killed.contains(node);
+            if !goes_on || !update.is_up(id, node) {
                 replica.has_lost_lease = primary.has_host;
-            } else if primary.keeps_lease(replica.works, of, turn) {
+            } else if primary.keeps_lease(replica.works, of, update) {
                 self.primaries.insert(node, primary);
             } else {
                 replica.has_lost_lease = primary.has_host;
-                turn.log(node, id, ProductEvent::LeaseExpired);
+                update.log(node, id, ProductEvent::LeaseExpired);
             }
         }
         if std::mem::take(&mut replica.starts) {
@@ -272,7 +278,7 @@ impl AvailabilityGroup {
                 promised.log.truncate_to(&replica.log);
                 promised.since = self.term;
             }
-            let primary = Primary::new(self.term, replica.authority, turn.now);
+            let primary = Primary::new(self.term, replica.authority, update.now);
             self.primaries.insert(node, primary);
         }
     }
@@ -282,12 +288,12 @@ impl AvailabilityGroup {
         id: ResourceId,
         me: NodeId,
         of: &SqlServer,
-        turn: &mut Update<'_>,
+        update: &mut Update<'_>,
     ) {
         let link = |node| {
             let own = self.replicas.get(&me)?;
             let other = self.replicas.get(&node)?;
-            (self.followed_by(node, turn) == Some(me)).then(|| other.log.includes(&own.log))
+            (self.followed_by(node, update) == Some(me)).then(|| other.log.includes(&own.log))
         };
         let links: Vec<_> = of
             .nodes()
@@ -298,14 +304,14 @@ impl AvailabilityGroup {
         let works = self.replicas.get(&me).is_some_and(|it| it.works);
         if let Some(primary) = self.primaries.get_mut(&me) {
             for link in links {
-                primary.update_session(link, of, turn);
+                primary.update_session(link, of, update);
             }
-            primary.update_record((id, me), works, of, turn);
+            primary.update_record((id, me), works, of, update);
         }
-        self.note_confirmation(id, me, turn);
+        self.note_confirmation(id, me, update);
     }
 
-    fn note_confirmation(&mut self, id: ResourceId, node: NodeId, turn: &mut Update<'_>) {
+    fn note_confirmation(&mut self, id: ResourceId, node: NodeId, update: &mut Update<'_>) {
         let Some(primary) = self.primaries.get(&node).filter(|it| it.is_confirmed()) else {
             return;
         };
@@ -319,22 +325,23 @@ impl AvailabilityGroup {
                 replica.known_term = replica.known_term.max(primary.term);
             }
             if *other == node && std::mem::take(&mut replica.lacks_writes) {
-                turn.log(node, id, ProductEvent::DataLost);
+                update.log(node, id, ProductEvent::DataLost);
             }
         }
     }
 
     /// Returns the primary that a secondary receives its log from: the latest primary on its own
     /// side of any split brain.
-    fn followed_by(&self, node: NodeId, turn: &Update<'_>) -> Option<NodeId> {
+    fn followed_by(&self, node: NodeId, update: &Update<'_>) -> Option<NodeId> {
         let secondary = self
             .replicas
             .get(&node)
             .filter(|it| it.works && !it.lacks_database)?;
-        turn.inputs
+        update
+            .inputs
             .member(node)
             .filter(|_| !self.primaries.contains_key(&node))?;
-        let (at, primary) = self.latest_for(node, |at, _| self.answers(at, node, turn))?;
+        let (at, primary) = self.latest_for(node, |at, _| self.answers(at, node, update))?;
         // A secondary must not drop writes to follow a primary that the cluster may never record.
         let is_safe = |it: &&Replica| primary.is_confirmed() || it.log == secondary.log;
         let own = self.replicas.get(&at).filter(is_safe)?;
@@ -343,9 +350,9 @@ impl AvailabilityGroup {
     }
 
     /// Returns whether the SQL Server on `other` responds to the one on `node`.
-    fn answers(&self, other: NodeId, node: NodeId, turn: &Update<'_>) -> bool {
+    fn answers(&self, other: NodeId, node: NodeId, update: &Update<'_>) -> bool {
         self.replicas.get(&other).is_some_and(|it| it.works)
-            && turn.inputs.are_connected(other, node)
+            && update.inputs.are_connected(other, node)
     }
 
     /// Returns the latest primary that a replica accepts, among those for which `knows` is true.
@@ -363,22 +370,23 @@ impl AvailabilityGroup {
 
     /// Returns whether a secondary gets no answer from its primary, although, as far as its own
     /// node knows, that primary is still a member and has the group online.
-    fn awaits_primary(&self, id: ResourceId, node: NodeId, turn: &Update<'_>) -> bool {
+    fn awaits_primary(&self, id: ResourceId, node: NodeId, update: &Update<'_>) -> bool {
         let owner = || {
-            let group = turn.inputs.plan.model.resources.get(&id)?.group;
-            let own = turn.inputs.member(node)?;
+            let group = update.inputs.plan.model.resources.get(&id)?.group;
+            let own = update.inputs.member(node)?;
             let owner = own.groups.get(&group)?.owner;
             let (_, members) = own.view?;
             // The secondary knows that the resource has failed only if it can reach the owner.
-            let state = (turn.inputs.snapshot)(owner).and_then(|it| it.running.get(&id));
+            let state = (update.inputs.snapshot)(owner).and_then(|it| it.running.get(&id));
             let has_failed = state == Some(&ResourceState::Failed);
-            let is_known = || turn.inputs.are_connected(owner, node);
+            let is_known = || update.inputs.are_connected(owner, node);
             (members.contains(owner) && !(has_failed && is_known())).then_some(owner)
         };
         let replica = self.replicas.get(&node);
         let secondary = replica.filter(|it| it.role == Some(ReplicaRole::Secondary));
         let primary = secondary.and_then(|it| it.record.primary);
-        primary.is_some_and(|at| at != node && owner() == Some(at) && !self.answers(at, node, turn))
+        primary
+            .is_some_and(|at| at != node && owner() == Some(at) && !self.answers(at, node, update))
     }
 
     /// Returns the role and the state of a replica whose SQL Server runs.
@@ -386,7 +394,7 @@ impl AvailabilityGroup {
         &self,
         id: ResourceId,
         node: NodeId,
-        turn: &Update<'_>,
+        update: &Update<'_>,
     ) -> (ReplicaRole, ReplicaState) {
         if self.primaries.contains_key(&node) {
             return (ReplicaRole::Primary, ReplicaState::Synchronized);
@@ -394,9 +402,9 @@ impl AvailabilityGroup {
         let replica = self
             .replicas
             .get(&node)
-            .filter(|_| turn.inputs.member(node).is_some());
+            .filter(|_| update.inputs.member(node).is_some());
         let knows =
-            |at, it: &Primary| it.sessions.contains_key(&node) || self.answers(at, node, turn);
+            |at, it: &Primary| it.sessions.contains_key(&node) || self.answers(at, node, update);
         let primary = replica
             .and(self.latest_for(node, knows))
             .map(|(_, primary)| primary);
@@ -413,17 +421,17 @@ impl AvailabilityGroup {
             Some(_) => ReplicaState::Synchronizing,
             None => ReplicaState::NotSynchronizing,
         };
-        if primary.is_some() || self.awaits_primary(id, node, turn) {
+        if primary.is_some() || self.awaits_primary(id, node, update) {
             (ReplicaRole::Secondary, state)
         } else {
             (ReplicaRole::Resolving, state)
         }
     }
 
-    fn update_and_log(&mut self, id: ResourceId, node: NodeId, turn: &mut Update<'_>) {
-        let (role, state) = turn
+    fn update_and_log(&mut self, id: ResourceId, node: NodeId, update: &mut Update<'_>) {
+        let (role, state) = update
             .is_up(id, node)
-            .then(|| self.role_and_state(id, node, turn))
+            .then(|| self.role_and_state(id, node, update))
             .unzip();
         let Some(replica) = self.replicas.get_mut(&node) else {
             return;
@@ -434,7 +442,7 @@ impl AvailabilityGroup {
         let is_secondary = replica.role == Some(ReplicaRole::Secondary);
         let state = state.filter(|_| is_secondary && (state != was.1 || role.is_some()));
         for event in role.into_iter().chain(state.map(state_event)) {
-            turn.log(node, id, event);
+            update.log(node, id, event);
         }
     }
 }

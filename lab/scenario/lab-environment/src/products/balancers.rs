@@ -85,8 +85,8 @@ impl Balancers {
     }
 
     /// Starts the wait for the probes of each address whose role has finished starting.
-    pub(super) fn begin_probes(&mut self, turn: &mut Update<'_>, warm_ups: &WarmUps) {
-        let Inputs { plan, snapshot, .. } = turn.inputs;
+    pub(super) fn begin_probes(&mut self, update: &mut Update<'_>, warm_ups: &WarmUps) {
+        let Inputs { plan, snapshot, .. } = update.inputs;
         for (&(node, resource), Listener { state, .. }) in &mut self.listeners {
             let (State::New(interval), Some(address)) =
                 (*state, plan.model.resources.get(&resource))
@@ -98,10 +98,11 @@ impl Balancers {
                 state == Some(&ResourceState::OnlinePending) || warm_ups.has(id)
             };
             if !plan.model.of_group(address.group).any(is_starting) {
-                let end = turn.last_tick(Timestamp::ZERO, interval) + interval * Probes::INTERVALS;
+                let end =
+                    update.last_tick(Timestamp::ZERO, interval) + interval * Probes::INTERVALS;
                 *state = State::Probed(end);
-                turn.has_reached(end);
-                turn.log(node, resource, ProductEvent::ProbeAwaited);
+                update.has_reached(end);
+                update.log(node, resource, ProductEvent::ProbeAwaited);
             }
         }
     }
@@ -121,12 +122,12 @@ impl Balancers {
 }
 
 impl Product for Balancers {
-    fn update(&mut self, turn: &mut Update<'_>) {
-        self.probes.clone_from(&turn.inputs.plan.probes);
+    fn update(&mut self, update: &mut Update<'_>) {
+        self.probes.clone_from(&update.inputs.plan.probes);
         for (&(node, resource), Listener { state, .. }) in &mut self.listeners {
-            if matches!(*state, State::Probed(at) if turn.has_reached(at)) {
+            if matches!(*state, State::Probed(at) if update.has_reached(at)) {
                 *state = State::Reached;
-                turn.log(node, resource, ProductEvent::ProbeAnswered);
+                update.log(node, resource, ProductEvent::ProbeAnswered);
             }
         }
     }

@@ -198,29 +198,29 @@ impl Guest {
         &mut self,
         (id, of): (ResourceId, &VirtualMachine),
         volume: Volume,
-        turn: &mut Update<'_>,
+        update: &mut Update<'_>,
     ) {
-        self.update_handover(turn);
+        self.update_handover(update);
         if let Phase::Running(node) | Phase::Paused(node) = self.phase
-            && turn.inputs.awake.contains(node)
+            && update.inputs.awake.contains(node)
         {
-            match (turn.inputs.is_broken)(node, id) {
+            match (update.inputs.is_broken)(node, id) {
                 true => self.phase = Phase::Failed,
-                false if volume.usable_on.contains(node) => self.use_volume(node, volume, turn),
-                false => self.wait_for_volume(node, of, turn),
+                false if volume.usable_on.contains(node) => self.use_volume(node, volume, update),
+                false => self.wait_for_volume(node, of, update),
             }
         }
         for (node, event) in self.unlogged.drain(..) {
-            turn.log(node, id, event);
+            update.log(node, id, event);
         }
     }
 
-    fn update_handover(&mut self, turn: &mut Update<'_>) {
+    fn update_handover(&mut self, update: &mut Update<'_>) {
         let Some(handover) = &mut self.handover else {
             return;
         };
-        let until = *handover.until.get_or_insert(turn.now + HANDOVER_TIMEOUT);
-        if turn.has_reached(until) || !turn.inputs.powered.contains(handover.to) {
+        let until = *handover.until.get_or_insert(update.now + HANDOVER_TIMEOUT);
+        if update.has_reached(until) || !update.inputs.powered.contains(handover.to) {
             self.handover = None;
             if let Phase::Migrated(_) = self.phase {
                 self.phase = Phase::Off;
@@ -231,12 +231,12 @@ impl Guest {
     /// Updates a guest whose volume is reachable. The guest is paused, without a time limit, while
     /// the volume is full. It resumes by itself once there is room again; that behaviour is
     /// unsourced.
-    fn use_volume(&mut self, node: NodeId, volume: Volume, turn: &mut Update<'_>) {
+    fn use_volume(&mut self, node: NodeId, volume: Volume, update: &mut Update<'_>) {
         let is_paused = self.phase == Phase::Paused(node);
-        let since = self.waits_since.take().unwrap_or(turn.now);
+        let since = self.waits_since.take().unwrap_or(update.now);
         match (volume.is_full, is_paused) {
             (false, true) => self.enter(Phase::Running(node), node, ProductEvent::GuestResumed),
-            (true, false) if turn.has_reached(since + FULL_TIMEOUT) => {
+            (true, false) if update.has_reached(since + FULL_TIMEOUT) => {
                 self.enter(Phase::Paused(node), node, ProductEvent::GuestPausedCritical);
             }
             (true, false) => self.waits_since = Some(since),
@@ -244,25 +244,25 @@ impl Guest {
         }
     }
 
-    fn wait_for_volume(&mut self, node: NodeId, of: &VirtualMachine, turn: &mut Update<'_>) {
+    fn wait_for_volume(&mut self, node: NodeId, of: &VirtualMachine, update: &mut Update<'_>) {
         let is_paused = self.phase == Phase::Paused(node);
         // Without the cluster service nothing queues the guest's I/O, so the I/O fails at once.
-        let queued = turn
+        let queued = update
             .inputs
             .member(node)
             .map_or(Duration::ZERO, |_| IO_TIMEOUT);
         let timeout = if is_paused { of.pause_timeout } else { queued };
-        if !turn.has_reached(*self.waits_since.get_or_insert(turn.now) + timeout) {
+        if !update.has_reached(*self.waits_since.get_or_insert(update.now) + timeout) {
             return;
         }
         let release =
-            (turn.inputs.snapshot)(node).map_or(turn.inputs.plan.generation, |it| it.version);
+            (update.inputs.snapshot)(node).map_or(update.inputs.plan.generation, |it| it.version);
         if is_paused || !release.has(Feature::StorageResiliency) {
             return self.enter(Phase::Failed, node, ProductEvent::GuestTurnedOff);
         }
-        self.waits_since = Some(turn.now);
+        self.waits_since = Some(update.now);
         self.enter(Phase::Paused(node), node, ProductEvent::GuestPausedCritical);
-        self.wait_for_volume(node, of, turn);
+        self.wait_for_volume(node, of, update);
     }
 
     fn enter(&mut self, phase: Phase, node: NodeId, event: ProductEvent) {

@@ -119,8 +119,8 @@ impl Guests {
 }
 
 impl Product for Guests {
-    fn update(&mut self, turn: &mut Update<'_>) {
-        let inputs = turn.inputs;
+    fn update(&mut self, update: &mut Update<'_>) {
+        let inputs = update.inputs;
         let machines = &inputs.plan.products.machines;
         let is_replanned = !Arc::ptr_eq(&self.planned, &inputs.plan.products);
         let hosts = if is_replanned {
@@ -131,14 +131,14 @@ impl Product for Guests {
             Hosts::of(&inputs, self.hosts.volumes.keys().copied().collect())
         };
         let mut due = std::mem::take(&mut self.changed);
-        due.extend(self.timers.due(turn.now));
+        due.extend(self.timers.due(update.now));
         match is_replanned || hosts != self.hosts {
             true => due.extend(machines.keys().copied().chain(self.timers.keys())),
             false => due.extend(inputs.named),
         }
         self.hosts = hosts;
         self.drains = drains(&inputs);
-        let mut of_others = turn.deadline.take();
+        let mut of_others = update.deadline.take();
         for id in due {
             self.timers.set(id, None);
             self.touched.insert(id);
@@ -146,8 +146,8 @@ impl Product for Guests {
                 continue;
             };
             let guest = self.all.entry(id).or_default();
-            guest.update((id, machine), self.hosts.volume(machine.volume), turn);
-            let deadline = turn.deadline.take();
+            guest.update((id, machine), self.hosts.volume(machine.volume), update);
+            let deadline = update.deadline.take();
             if guest.has_timer() {
                 // A guest that waits without a time limit has to be listed too.
                 self.timers.set(id, deadline.or(Some(Timestamp::NEVER)));
@@ -156,7 +156,7 @@ impl Product for Guests {
             }
         }
         let first = self.timers.first().filter(|at| *at != Timestamp::NEVER);
-        turn.deadline = of_others.into_iter().chain(first).min();
+        update.deadline = of_others.into_iter().chain(first).min();
     }
 
     fn outage(&self, of: &Service<'_>, _: &Faults) -> Option<String> {

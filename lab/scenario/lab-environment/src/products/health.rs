@@ -32,30 +32,30 @@ impl Health {
         &mut self,
         at: (ResourceId, NodeId),
         of: &SqlServer,
-        turn: &mut Update<'_>,
+        update: &mut Update<'_>,
     ) {
         let (resource, node) = at;
         let interval = of.health_check_timeout / 3;
-        let last_report = turn.last_tick(*self.started.get_or_insert(turn.now), interval);
-        let has = |fault| turn.has(resource, node, fault);
+        let last_report = update.last_tick(*self.started.get_or_insert(update.now), interval);
+        let has = |fault| update.has(resource, node, fault);
         let is_down = has(SqlFault::ServiceDown) && of.failure_condition_level > 0;
         let is_silent = has(SqlFault::Unresponsive) || has(SqlFault::Stalled);
-        let has_error = !is_silent && has_error(at, of, turn);
+        let has_error = !is_silent && has_error(at, of, update);
         self.silent_after = is_silent.then(|| self.silent_after.unwrap_or(last_report));
         self.healthy_until = has_error.then(|| self.healthy_until.unwrap_or(last_report));
         let lost = self.silent_after.zip(timeout(of));
         let lacks_database = of.db_failover && has(SqlFault::DatabaseDiskLost);
         let troubles = [
-            lacks_database.then_some((turn.now, ProductEvent::DatabaseOffline)),
-            is_down.then_some((turn.now, ProductEvent::ServiceDown)),
+            lacks_database.then_some((update.now, ProductEvent::DatabaseOffline)),
+            is_down.then_some((update.now, ProductEvent::ServiceDown)),
             lost.map(|(last, timeout)| (last + timeout, ProductEvent::DiagnosticsLost)),
             self.healthy_until
                 .map(|last| (last + interval, ProductEvent::ComponentFailed)),
         ];
         for (at, event) in troubles.into_iter().flatten() {
-            if !self.has_failed && turn.has_reached(at) {
+            if !self.has_failed && update.has_reached(at) {
                 self.has_failed = true;
-                turn.log(node, resource, event);
+                update.log(node, resource, event);
             }
         }
     }
@@ -70,8 +70,8 @@ fn timeout(of: &SqlServer) -> Option<Duration> {
     }
 }
 
-fn has_error(at: (ResourceId, NodeId), of: &SqlServer, turn: &Update<'_>) -> bool {
-    turn.faults.iter().any(|fault| match fault {
+fn has_error(at: (ResourceId, NodeId), of: &SqlServer, update: &Update<'_>) -> bool {
+    update.faults.iter().any(|fault| match fault {
         ProductFault::Sql(resource, node, SqlFault::Error(component))
             if (*resource, *node) == at =>
         {

@@ -38,26 +38,26 @@ impl Follower {
         &mut self,
         resource: ResourceId,
         host: Option<NodeId>,
-        turn: &mut Update<'_>,
+        update: &mut Update<'_>,
     ) {
-        self.request.poll(turn);
-        let Some((host, command)) = host.and_then(|it| Some((it, command(resource, it, turn)?)))
+        self.request.poll(update);
+        let Some((host, command)) = host.and_then(|it| Some((it, command(resource, it, update)?)))
         else {
             return;
         };
-        if self.request.is_idle() && self.paused_until.is_none_or(|it| turn.has_reached(it)) {
-            self.paused_until = Some(turn.now + PAUSE);
-            self.request.send(host, command, turn);
+        if self.request.is_idle() && self.paused_until.is_none_or(|it| update.has_reached(it)) {
+            self.paused_until = Some(update.now + PAUSE);
+            self.request.send(host, command, update);
         }
     }
 }
 
 /// Returns the next command that brings `resource` online on `host`; `None` if the resource is
 /// starting or online there, or an administrator keeps it offline.
-fn command(resource: ResourceId, host: NodeId, turn: &Update<'_>) -> Option<AdminCommand> {
-    let model = &turn.inputs.plan.model;
+fn command(resource: ResourceId, host: NodeId, update: &Update<'_>) -> Option<AdminCommand> {
+    let model = &update.inputs.plan.model;
     let group = model.resources.get(&resource)?.group;
-    let member = turn
+    let member = update
         .inputs
         .member(host)
         .filter(|_| model.is_kept_online(resource))?;

@@ -350,21 +350,21 @@ impl Products {
     /// Advances all models to the current time and state of the lab; returns their effects.
     pub fn update(&mut self, inputs: Inputs<'_>) -> Effects {
         let faults: Vec<ProductFault> = self.faults.iter().map(|(_, fault)| *fault).collect();
-        let mut turn = Update::new(inputs, faults, std::mem::take(&mut self.held));
-        self.balancers.update(&mut turn);
-        self.sql.update(&mut turn);
-        self.guests.update(&mut turn);
-        self.spaces.update(&mut turn);
-        self.replication.update(&mut turn);
-        self.update_warm_ups(&mut turn);
-        self.balancers.begin_probes(&mut turn, &self.warm_ups);
-        let events = &mut turn.effects.events;
+        let mut update = Update::new(inputs, faults, std::mem::take(&mut self.held));
+        self.balancers.update(&mut update);
+        self.sql.update(&mut update);
+        self.guests.update(&mut update);
+        self.spaces.update(&mut update);
+        self.replication.update(&mut update);
+        self.update_warm_ups(&mut update);
+        self.balancers.begin_probes(&mut update, &self.warm_ups);
+        let events = &mut update.effects.events;
         events.retain(|(node, ..)| inputs.powered.contains(*node));
         self.held = events
             .extract_if(.., |(node, ..)| !inputs.awake.contains(*node))
             .collect();
-        (self.deadline, self.seen) = (turn.deadline, Some(inputs.changes));
-        turn.effects
+        (self.deadline, self.seen) = (update.deadline, Some(inputs.changes));
+        update.effects
     }
 
     fn warm_up(&self, of: &Service<'_>) -> Option<(String, Option<&'static str>)> {
@@ -382,14 +382,14 @@ impl Products {
         })
     }
 
-    fn update_warm_ups(&mut self, turn: &mut Update<'_>) {
-        self.times = turn.inputs.plan.times;
-        for resource in self.warm_ups.update(turn) {
+    fn update_warm_ups(&mut self, update: &mut Update<'_>) {
+        self.times = update.inputs.plan.times;
+        for resource in self.warm_ups.update(update) {
             self.touched.insert(resource);
             if let Some(host) = self.guest(resource).and_then(Guest::host) {
-                turn.log(host, resource, ProductEvent::GuestReady);
+                update.log(host, resource, ProductEvent::GuestReady);
             } else if let Some(host) = self.sql_host(resource) {
-                turn.log(host, resource, ProductEvent::DatabasesRecovered);
+                update.log(host, resource, ProductEvent::DatabasesRecovered);
             }
         }
     }

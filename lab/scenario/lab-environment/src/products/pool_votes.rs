@@ -51,7 +51,7 @@ impl Votes {
         pool: &Pool,
         drives: &[Drive],
         wins_tie: bool,
-        turn: &mut Update<'_>,
+        update: &mut Update<'_>,
     ) -> Tally {
         let tally = self.tally(pool, drives, wins_tie);
         let leaves_absent_nodes = pool.nodes().len() > FIXED_NODES_MAX;
@@ -63,7 +63,7 @@ impl Votes {
         // A pool without quorum cannot change its metadata.
         if !tally.has_quorum || unfit == self.unfit {
             self.moves_at = None;
-        } else if turn.has_reached(*self.moves_at.get_or_insert(turn.now + MOVE_AFTER)) {
+        } else if update.has_reached(*self.moves_at.get_or_insert(update.now + MOVE_AFTER)) {
             self.unfit = unfit;
             self.moves_at = None;
         }

@@ -82,17 +82,17 @@ impl Primary {
         &mut self,
         works: bool,
         of: &SqlServer,
-        turn: &mut Update<'_>,
+        update: &mut Update<'_>,
     ) -> bool {
-        if self.lease_ends.is_some_and(|it| it <= turn.now) {
+        if self.lease_ends.is_some_and(|it| it <= update.now) {
             return false;
         }
-        let renewed = turn.last_tick(self.started, of.lease_timeout / 4);
+        let renewed = update.last_tick(self.started, of.lease_timeout / 4);
         let expiry = renewed + of.lease_timeout / 2;
         let is_renewed = works && self.has_host;
         self.lease_ends =
             (!is_renewed).then(|| self.lease_ends.map_or(expiry, |it| it.min(expiry)));
-        self.lease_ends.is_none_or(|it| !turn.has_reached(it))
+        self.lease_ends.is_none_or(|it| !update.has_reached(it))
     }
 
     /// Updates the session with a secondary. `link` is `None` if the secondary does not answer, or
@@ -101,19 +101,19 @@ impl Primary {
         &mut self,
         (node, link): (NodeId, Option<bool>),
         of: &SqlServer,
-        turn: &mut Update<'_>,
+        update: &mut Update<'_>,
     ) {
         let session = match (self.sessions.remove(&node), link) {
             (Some(Session::Current), Some(_)) | (_, Some(true)) => Session::Current,
             (Some(it @ Session::CatchingUp(_)), Some(false)) => it,
-            (_, Some(false)) => Session::CatchingUp(turn.now + of.catch_up),
-            (Some(Session::Current), None) => Session::Silent(turn.now + of.session_timeout),
+            (_, Some(false)) => Session::CatchingUp(update.now + of.catch_up),
+            (Some(Session::Current), None) => Session::Silent(update.now + of.session_timeout),
             (Some(it @ Session::Silent(_)), None) => it,
             (_, None) => return,
         };
         let session = match session {
-            Session::CatchingUp(at) if turn.has_reached(at) => Session::Current,
-            Session::Silent(at) if turn.has_reached(at) => return,
+            Session::CatchingUp(at) if update.has_reached(at) => Session::Current,
+            Session::Silent(at) if update.has_reached(at) => return,
             it => it,
         };
         self.sessions.insert(node, session);
@@ -126,9 +126,9 @@ impl Primary {
         (resource, me): (ResourceId, NodeId),
         works: bool,
         of: &SqlServer,
-        turn: &mut Update<'_>,
+        update: &mut Update<'_>,
     ) {
-        if self.request.poll(turn) {
+        if self.request.poll(update) {
             (self.synchronized, self.awaited) = (Some(self.reported), self.reported);
         }
         let wanted = self.wanted(me, of);
@@ -136,8 +136,11 @@ impl Primary {
         if !is_recorded && works && self.has_host && self.request.is_idle() {
             (self.reported, self.awaited) = (wanted, self.awaited.union(wanted));
             let report = self.report(me, of);
-            self.request
-                .send(me, AdminCommand::ReportReplicas { resource, report }, turn);
+            self.request.send(
+                me,
+                AdminCommand::ReportReplicas { resource, report },
+                update,
+            );
         }
         let answers = |node| self.sessions.get(&node) == Some(&Session::Current);
         let current = self.awaited.iter().filter(|node| answers(*node)).count();

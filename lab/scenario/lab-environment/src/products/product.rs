@@ -12,7 +12,7 @@ use super::inputs::Update;
 /// expectations and settling take it into account.
 pub(super) trait Product {
     /// Advances the model to the current time and state of the lab.
-    fn update(&mut self, turn: &mut Update<'_>);
+    fn update(&mut self, update: &mut Update<'_>);
 
     /// Returns why the product keeps a resource from serving its clients, if it does.
     fn outage(&self, _of: &Service<'_>, _faults: &Faults) -> Option<String> {

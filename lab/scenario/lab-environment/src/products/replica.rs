@@ -50,9 +50,9 @@ impl Replica {
         id: ResourceId,
         node: NodeId,
         of: &SqlServer,
-        turn: &Update<'_>,
+        update: &Update<'_>,
     ) {
-        if let Some(snapshot) = (turn.inputs.snapshot)(node) {
+        if let Some(snapshot) = (update.inputs.snapshot)(node) {
             if self
                 .source
                 .as_ref()
@@ -66,13 +66,13 @@ impl Replica {
                 self.known_term = 0;
             }
         }
-        let runs = turn.inputs.awake.contains(node) && !turn.has(id, node, SqlFault::Stalled);
-        self.works = runs && turn.is_up(id, node);
-        self.lacks_database = turn.has(id, node, SqlFault::DatabaseDiskLost);
+        let runs = update.inputs.awake.contains(node) && !update.has(id, node, SqlFault::Stalled);
+        self.works = runs && update.is_up(id, node);
+        self.lacks_database = update.has(id, node, SqlFault::DatabaseDiskLost);
         let host = of
             .instances
             .get(&node)
-            .map(|instance| turn.servers.get(instance));
+            .map(|instance| update.servers.get(instance));
         self.awaits_instance = host == Some(None);
         self.refusal = match host {
             Some(Some(host)) if *host != node => Some(ProductEvent::ServiceDown),

@@ -206,8 +206,8 @@ impl ReplicatedDisk {
         }
     }
 
-    pub(super) fn update(&mut self, situation: Situation, turn: &mut Update<'_>) {
-        let now = turn.now;
+    pub(super) fn update(&mut self, situation: Situation, update: &mut Update<'_>) {
+        let now = update.now;
         let is_linked = situation.link.is_some();
         let held_writes = self.is_online && self.holds_writes();
         self.advance(now);
@@ -216,10 +216,10 @@ impl ReplicatedDisk {
         }
         self.link = situation.link;
         self.is_online = situation.holder.is_some();
-        self.is_source_powered = !turn.inputs.powered.intersection(self.source()).is_empty();
+        self.is_source_powered = !update.inputs.powered.intersection(self.source()).is_empty();
         match self.state {
             CopyState::InSync if !is_linked => {
-                let is_due = turn.has_reached(self.changed_at + self.settings.timeout);
+                let is_due = update.has_reached(self.changed_at + self.settings.timeout);
                 if is_due && situation.can_record {
                     self.enter(CopyState::Behind, now);
                 }
@@ -231,7 +231,7 @@ impl ReplicatedDisk {
             _ => {}
         }
         if self.state == CopyState::CatchingUp
-            && turn.has_reached(self.changed_at + self.settings.catch_up)
+            && update.has_reached(self.changed_at + self.settings.catch_up)
         {
             self.copy(now - self.settings.lag);
             self.enter(CopyState::InSync, now);

@@ -40,11 +40,11 @@ impl Replication {
 }
 
 impl Product for Replication {
-    fn update(&mut self, turn: &mut Update<'_>) {
+    fn update(&mut self, update: &mut Update<'_>) {
         if self.disks.is_empty() {
             return;
         }
-        let inputs = turn.inputs;
+        let inputs = update.inputs;
         let is_member = |it: &NodeId| inputs.member(*it).is_some();
         let members: NodeSet = inputs.awake.iter().filter(is_member).collect();
         self.joined = self.joined.union(members);
@@ -62,7 +62,7 @@ impl Product for Replication {
             let claimants = disk.destination().intersection(cluster.usable);
             if let Some(claimant) = owner.filter(|it| claimants.contains(*it)) {
                 let link = cluster.link(disk.source(), NodeSet::one(claimant));
-                if !disk.take_over(link.is_some(), turn.now)
+                if !disk.take_over(link.is_some(), update.now)
                     && cluster.has(claimant, ResourceState::OnlinePending)
                 {
                     let is_new = !refused_before.contains(&(*id, claimant));
@@ -71,23 +71,23 @@ impl Product for Replication {
                     self.refused.insert((*id, claimant));
                 }
             }
-            disk.update(cluster.situation(disk, owner), turn);
-            turn.effects.changes_held_writes |= disk.holds_writes() != held_writes;
+            disk.update(cluster.situation(disk, owner), update);
+            update.effects.changes_held_writes |= disk.holds_writes() != held_writes;
             if !disk.is_synchronous() {
                 let report = self.reports.entry(*id).or_default();
-                report_destination(report, *id, disk.destination(), owner, turn);
+                report_destination(report, *id, disk.destination(), owner, update);
             }
             let logger = owner.or(disk.source().intersection(inputs.awake).first());
             let logger = logger.or(inputs.awake.first()).zip(cluster.resource);
             for event in std::mem::take(&mut disk.events) {
-                logger.inspect(|(node, resource)| turn.log(*node, *resource, event));
+                logger.inspect(|(node, resource)| update.log(*node, *resource, event));
             }
         }
         let nodes = self.disks.values().map(|it| (it.source(), it.standby()));
         if !nodes.clone().eq(self.published.iter().copied()) {
             self.published = nodes.collect();
             let sources = self.disks.iter().map(|(id, it)| (*id, it.source()));
-            turn.effects.sources = Some(sources.collect());
+            update.effects.sources = Some(sources.collect());
         }
     }
 
@@ -118,15 +118,15 @@ fn report_destination(
     disk: DiskId,
     nodes: NodeSet,
     owner: Option<NodeId>,
-    turn: &mut Update<'_>,
+    update: &mut Update<'_>,
 ) {
-    report.poll(turn);
-    if let Some(member) = owner.and_then(turn.inputs.snapshot)
+    report.poll(update);
+    if let Some(member) = owner.and_then(update.inputs.snapshot)
         && disks::destination(&member.hive, disk) != nodes
         && report.is_idle()
     {
         let command = AdminCommand::ReportDestination { disk, nodes };
-        report.send(member.node, command, turn);
+        report.send(member.node, command, update);
     }
 }
 

@@ -36,10 +36,10 @@ impl Request {
         matches!(self, Self::Idle)
     }
 
-    pub(super) fn send(&mut self, node: NodeId, command: AdminCommand, turn: &mut Update<'_>) {
-        let until = turn.now + TIMEOUT;
-        turn.has_reached(until);
-        turn.effects.calls.push(Call { node, command });
+    pub(super) fn send(&mut self, node: NodeId, command: AdminCommand, update: &mut Update<'_>) {
+        let until = update.now + TIMEOUT;
+        update.has_reached(until);
+        update.effects.calls.push(Call { node, command });
         *self = Self::Unnumbered { until };
     }
 
@@ -53,22 +53,22 @@ impl Request {
     }
 
     /// Processes a reply or timeout; returns whether the request has just succeeded.
-    pub(super) fn poll(&mut self, turn: &mut Update<'_>) -> bool {
+    pub(super) fn poll(&mut self, update: &mut Update<'_>) -> bool {
         let reply = match *self {
-            Self::Pending { id, .. } => (turn.inputs.reply)(id),
+            Self::Pending { id, .. } => (update.inputs.reply)(id),
             _ => None,
         };
         match reply {
             Some(AdminReply::Done) => *self = Self::Idle,
             Some(_) => {
                 *self = Self::Refused {
-                    retry_at: turn.now + RETRY,
+                    retry_at: update.now + RETRY,
                 }
             }
             None => {}
         }
         if let Self::Pending { until: at, .. } | Self::Refused { retry_at: at } = *self
-            && turn.has_reached(at)
+            && update.has_reached(at)
         {
             *self = Self::Idle;
         }

@@ -134,8 +134,8 @@ impl Spaces {
     }
 
     /// Updates the set of members, which stays unchanged during a regroup.
-    fn update_members(&mut self, turn: &mut Update<'_>) {
-        let inputs = turn.inputs;
+    fn update_members(&mut self, update: &mut Update<'_>) {
+        let inputs = update.inputs;
         let views = inputs
             .active
             .iter()
@@ -148,16 +148,16 @@ impl Spaces {
         self.joined = self.joined.union(self.present);
     }
 
-    fn update_pool(&mut self, pool: &Pool, states: &mut States, turn: &mut Update<'_>) {
+    fn update_pool(&mut self, pool: &Pool, states: &mut States, update: &mut Update<'_>) {
         let late = pool.nodes().difference(self.joined);
-        let is_early = !late.is_empty() && !turn.has_reached(Timestamp::ZERO + FIRST_START);
+        let is_early = !late.is_empty() && !update.has_reached(Timestamp::ZERO + FIRST_START);
         let present = if is_early { pool.nodes() } else { self.present };
-        let drives = self.drives_now(pool, present, turn);
+        let drives = self.drives_now(pool, present, update);
         let unused = drives
             .iter()
             .filter(|it| !it.is_sound() || it.is_in_maintenance);
         let is_whole = unused.clone().next().is_none();
-        let state = match self.has_quorum(pool, &drives, present, turn) {
+        let state = match self.has_quorum(pool, &drives, present, update) {
             false => PoolState::ReadOnly,
             true if is_whole => PoolState::Healthy,
             true => PoolState::Degraded,
@@ -167,7 +167,7 @@ impl Spaces {
             let survives = |failed| state != PoolState::ReadOnly && survives(pool, *count, failed);
             let copies = self.copies.entry(*disk).or_default();
             let failed = without_copy(pool, *count, &unused);
-            let state = match copies.update(failed, survives, pool.repair_time, turn) {
+            let state = match copies.update(failed, survives, pool.repair_time, update) {
                 VirtualDiskState::Healthy if !is_whole => VirtualDiskState::Degraded,
                 other => other,
             };
@@ -187,9 +187,9 @@ impl Spaces {
         pool: &Pool,
         drives: &[Drive],
         present: NodeSet,
-        turn: &mut Update<'_>,
+        update: &mut Update<'_>,
     ) -> bool {
-        let has_witness = turn.inputs.plan.settings.witness != Witness::None;
+        let has_witness = update.inputs.plan.settings.witness != Witness::None;
         let nodes = pool.nodes();
         let is_nested = pool.disks.values().any(|it| pool.is_nested(*it));
         if pool.domains.len() == 2 && (nodes.len() > 2 || is_nested) {
@@ -200,14 +200,15 @@ impl Spaces {
         }
         let wins_tie = has_witness || 2 * nodes.intersection(present).len() > nodes.len();
         let votes = self.votes.entry(pool.array).or_default();
-        let tally = votes.update(pool, drives, wins_tie, turn);
-        turn.effects.rests_on_pool_votes |= tally.is_in_doubt;
+        let tally = votes.update(pool, drives, wins_tie, update);
+        update.effects.rests_on_pool_votes |= tally.is_in_doubt;
         tally.has_quorum
     }
 
-    fn drives_now(&self, pool: &Pool, present: NodeSet, turn: &Update<'_>) -> Vec<Drive> {
+    fn drives_now(&self, pool: &Pool, present: NodeSet, update: &Update<'_>) -> Vec<Drive> {
         let is_paused = |node| {
-            turn.inputs
+            update
+                .inputs
                 .member(node)
                 .is_some_and(|it| it.state == NodeState::Paused)
         };
@@ -216,7 +217,7 @@ impl Spaces {
             number,
             node,
             is_connected: present.contains(node),
-            has_failed: slot < failed_drives(pool, node, &turn.faults),
+            has_failed: slot < failed_drives(pool, node, &update.faults),
             is_in_maintenance: self.maintenance.contains(&(pool.array, number))
                 || (pool.maintenance_on_pause && is_paused(node)),
         };
@@ -226,52 +227,57 @@ impl Spaces {
 
     /// Passes the set of detached disks to the backend. No disk counts as detached while the
     /// cluster has no members, so that the next cluster to form can find the disks.
-    fn detach(&mut self, states: &States, turn: &mut Update<'_>) {
+    fn detach(&mut self, states: &States, update: &mut Update<'_>) {
         let disks = states.disks.iter().filter(|_| !self.present.is_empty());
         let detached = disks.filter(|(_, state)| **state == VirtualDiskState::Detached);
         let detached: BTreeSet<DiskId> = detached.map(|(disk, _)| *disk).collect();
         if detached != self.detached {
             self.detached.clone_from(&detached);
-            turn.effects.detached = Some(detached);
+            update.effects.detached = Some(detached);
         }
     }
 
     /// Returns whether the cluster database agrees with `states` on whether any virtual disk is
     /// degraded. If not, reports the current state to the cluster.
-    fn is_recorded(&mut self, states: &States, turn: &mut Update<'_>) -> bool {
-        self.request.poll(turn);
+    fn is_recorded(&mut self, states: &States, update: &mut Update<'_>) -> bool {
+        self.request.poll(update);
         let degraded = states
             .disks
             .values()
             .any(|it| *it != VirtualDiskState::Healthy);
-        let Some(member) = turn.inputs.active.first().and_then(turn.inputs.snapshot) else {
+        let Some(member) = update
+            .inputs
+            .active
+            .first()
+            .and_then(update.inputs.snapshot)
+        else {
             return true;
         };
         let is_recorded = (member.hive.dword("", SPACE_DEGRADED) == Some(1)) == degraded;
         if !is_recorded && self.request.is_idle() {
             self.request
-                .send(member.node, AdminCommand::ReportSpaces { degraded }, turn);
+                .send(member.node, AdminCommand::ReportSpaces { degraded }, update);
         }
         is_recorded
     }
 }
 
 impl Product for Spaces {
-    fn update(&mut self, turn: &mut Update<'_>) {
-        let pools = &turn.inputs.plan.products.pools;
+    fn update(&mut self, update: &mut Update<'_>) {
+        let pools = &update.inputs.plan.products.pools;
         if pools.is_empty() {
             return;
         }
-        self.update_members(turn);
+        self.update_members(update);
         let mut states = States::default();
         for pool in pools {
-            self.update_pool(pool, &mut states, turn);
+            self.update_pool(pool, &mut states, update);
         }
-        self.detach(&states, turn);
+        self.detach(&states, update);
         // Publish a state only once the cluster has recorded it, so that a client that sees a
         // degraded disk also finds node pauses refused.
-        if self.is_recorded(&states, turn) {
-            log_changes(&self.shown, &states, turn);
+        if self.is_recorded(&states, update) {
+            log_changes(&self.shown, &states, update);
             self.shown = states;
         }
     }
@@ -283,9 +289,9 @@ impl Copies {
         failed: NodeSet,
         survives: impl Fn(NodeSet) -> bool,
         repair_time: Duration,
-        turn: &mut Update<'_>,
+        update: &mut Update<'_>,
     ) -> VirtualDiskState {
-        if let Some(Repair { nodes, .. }) = self.repair.take_if(|it| it.ends <= turn.now) {
+        if let Some(Repair { nodes, .. }) = self.repair.take_if(|it| it.ends <= update.now) {
             self.stale = self.stale.difference(nodes);
         }
         if !survives(failed.union(self.stale)) {
@@ -297,9 +303,10 @@ impl Copies {
         let going_on = self.repair.filter(|it| it.nodes == returned);
         let repair = going_on.unwrap_or(Repair {
             nodes: returned,
-            ends: turn.now + repair_time,
+            ends: update.now + repair_time,
         });
-        self.repair = Some(repair).filter(|it| !it.nodes.is_empty() && !turn.has_reached(it.ends));
+        self.repair =
+            Some(repair).filter(|it| !it.nodes.is_empty() && !update.has_reached(it.ends));
         if self.repair.is_some() {
             return VirtualDiskState::InService;
         }
@@ -343,9 +350,9 @@ fn survives(pool: &Pool, copies: u32, failed: NodeSet) -> bool {
 
 /// Logs the state changes of virtual disks as events of their resources, on the lowest active
 /// member.
-fn log_changes(old: &States, new: &States, turn: &mut Update<'_>) {
-    let plan = turn.inputs.plan;
-    let Some(node) = turn.inputs.active.first().or(turn.inputs.awake.first()) else {
+fn log_changes(old: &States, new: &States, update: &mut Update<'_>) {
+    let plan = update.inputs.plan;
+    let Some(node) = update.inputs.active.first().or(update.inputs.awake.first()) else {
         return;
     };
     for (id, resource) in &plan.model.resources {
@@ -366,8 +373,8 @@ fn log_changes(old: &States, new: &States, turn: &mut Update<'_>) {
             .iter()
             .find(|it| it.disks.contains_key(&disk));
         if pool.and_then(|it| new.pools.get(&it.array)) == Some(&PoolState::ReadOnly) {
-            turn.log(node, *id, ProductEvent::PoolQuorumLost);
+            update.log(node, *id, ProductEvent::PoolQuorumLost);
         }
-        turn.log(node, *id, event);
+        update.log(node, *id, event);
     }
 }

@@ -58,9 +58,9 @@ impl Sql {
 }
 
 impl Product for Sql {
-    fn update(&mut self, turn: &mut Update<'_>) {
-        let planned = &turn.inputs.plan.products;
-        let faulty = turn.faults.iter().filter_map(|fault| match fault {
+    fn update(&mut self, update: &mut Update<'_>) {
+        let planned = &update.inputs.plan.products;
+        let faulty = update.faults.iter().filter_map(|fault| match fault {
             ProductFault::Sql(resource, ..) => Some(*resource),
             _ => None,
         });
@@ -72,19 +72,19 @@ impl Product for Sql {
             self.groups.retain(|id, _| planned.sql.contains_key(id));
             due.extend(planned.sql.keys());
         }
-        turn.servers = std::mem::take(&mut self.servers);
+        update.servers = std::mem::take(&mut self.servers);
         for (id, server) in due.iter().filter_map(|it| planned.sql.get_key_value(it)) {
             if !server.replicas.is_empty() {
                 self.groups
                     .entry(*id)
                     .or_default()
-                    .update(*id, server, turn);
+                    .update(*id, server, update);
             }
             for (node, health) in self.health.entry(*id).or_default() {
-                health.update((*id, *node), server, turn);
+                health.update((*id, *node), server, update);
             }
         }
-        self.servers = std::mem::take(&mut turn.servers);
+        self.servers = std::mem::take(&mut update.servers);
         self.touched.extend(due);
     }
 

@@ -32,14 +32,14 @@ impl WarmUps {
     }
 
     /// Removes and returns the resources whose time has passed.
-    pub(super) fn update(&mut self, turn: &mut Update<'_>) -> Vec<ResourceId> {
+    pub(super) fn update(&mut self, update: &mut Update<'_>) -> Vec<ResourceId> {
         for (resource, time) in std::mem::take(&mut self.new) {
-            self.ends.set(resource, Some(turn.now + time));
+            self.ends.set(resource, Some(update.now + time));
         }
-        let ready = Vec::from_iter(self.ends.due(turn.now));
+        let ready = Vec::from_iter(self.ends.due(update.now));
         ready.iter().for_each(|it| self.ends.set(*it, None));
         if let Some(next) = self.ends.first() {
-            turn.update_at(next);
+            update.update_at(next);
         }
         ready
     }
