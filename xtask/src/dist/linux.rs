@@ -51,7 +51,7 @@ pub(super) fn build(module: &Path) -> Result<PathBuf> {
              old-glibc` installs an older one"
         );
     }
-    Ok(super::build(host, "release", &environment)?.join("looksalive"))
+    Ok(super::build(host, "dist", &environment)?.join("looksalive"))
 }
 
 /// Writes the packages of a program into a folder.
