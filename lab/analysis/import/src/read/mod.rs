@@ -148,8 +148,8 @@ fn foreign(input: &Input, text: &str, notes: &mut Notes) -> Option<Problem> {
     if text.lines().map(str::trim).any(is_title) {
         let message =
             "this is the output of cluster.exe, which lacks the types and settings of resources";
-        let hint = "run the script of `looksalive import --commands` on a node; it needs Server 2012. On \
-             2008 R2 paste Get-ClusterNode, Get-ClusterNetwork, Get-ClusterGroup and \
+        let hint = "run the script of `looksalive import --commands` on a node; it needs Server \
+             2012. On 2008 R2 paste Get-ClusterNode, Get-ClusterNetwork, Get-ClusterGroup and \
              Get-ClusterResource";
         notes.doubt(
             "the output of cluster.exe is not read; leave it out",

@@ -94,7 +94,10 @@ impl Probe {
         let mut is_healed = false;
         for entry in entries.iter().skip(first) {
             self.poll_until(entry.at, world);
-            is_healed = matches!(entry.what, EntryKind::World(WorldEvent::Healed(id)) if self.id == Some(id));
+            is_healed = matches!(
+                entry.what,
+                EntryKind::World(WorldEvent::Healed(id)) if self.id == Some(id)
+            );
             if is_healed {
                 break;
             }
