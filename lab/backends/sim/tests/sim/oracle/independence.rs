@@ -14,7 +14,7 @@ const EVALUATOR: [&str; 5] = [
 const ALLOWED: [&str; 3] = [
     "use lab_backend::Backend;",
     "use lab_backend::LabState;",
-    "use lab_backend::log::{What, WorldEvent};",
+    "use lab_backend::log::{EntryKind, WorldEvent};",
 ];
 
 /// Methods of that state which say whether something works, and the modules that do.
