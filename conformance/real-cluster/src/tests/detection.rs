@@ -107,7 +107,9 @@ fn undetected(is_safe: bool, defects: &[(String, Defect)]) -> Vec<String> {
 #[test]
 fn the_safe_profile_finds_the_defects_of_its_properties() {
     let defects = defects(&OF_SAFE);
-    assert_eq!((defects.len(), undetected(true, &defects)), (40, vec![]));
+    assert_eq!(defects.len(), 40);
+    let tried = Vec::from_iter(test_depth::sample(5, defects));
+    assert_eq!(undetected(true, &tried), [""; 0]);
 }
 
 #[test]
@@ -120,5 +122,8 @@ fn the_whole_suite_misses_only_the_listed_defects() {
         "Group AutoFailbackType low on the last node",
     ];
     assert_eq!(defects.len(), 12);
-    assert_eq!(undetected(false, &defects), missed);
+    let tried = Vec::from_iter(test_depth::sample(12, defects));
+    let is_tried = |name: &&str| tried.iter().any(|(other, _)| other == name);
+    let missed = Vec::from_iter(missed.into_iter().filter(is_tried));
+    assert_eq!(undetected(false, &tried), missed);
 }

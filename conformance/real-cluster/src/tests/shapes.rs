@@ -70,7 +70,7 @@ fn the_safe_profile_takes_a_quarter_of_an_hour_and_covers_its_subjects() {
         ..Default::default()
     }
     .cases();
-    for nodes in [1, 2, 16] {
+    for nodes in test_depth::sample(3, [2, 1, 16]) {
         let mut survey = cluster(nodes, "none", 1, V2022);
         survey.file.may = vec![May::OwnGroups];
         let mut whole = crate::Forecast::default();
@@ -118,7 +118,9 @@ fn a_forecast_counts_power_offs_and_partitions() {
 }
 
 fn assert_enough(nodes: u8, witnesses: [&str; 3]) {
-    for (generation, witness) in [V2016, V2019, V2022].into_iter().zip(witnesses) {
+    for (generation, witness) in
+        test_depth::sample(3, [V2016, V2019, V2022].into_iter().zip(witnesses))
+    {
         let ids = applying(&cluster(nodes, witness, 2, generation), "");
         let count = |prefix| ids.iter().filter(|it| it.starts_with(prefix)).count();
         let counts = (count(""), count("quorum/"), count("failover-timing/"));
@@ -145,14 +147,15 @@ fn quorum_and_timing_follow_other_shapes_and_settings() {
     voteless.setup.votes.insert(member(2).name, 0);
     let mut without_hooks = cluster(2, "disk", 2, V2022);
     without_hooks.file.hooks = None;
-    for survey in [
+    let surveys = [
         tuned(cluster(2, "share", 3, V2022), 2000, 40),
         tuned(cluster(3, "none", 1, V2016), 500, 20),
         cluster(3, "cloud", 2, V2019),
         fixed,
         voteless,
         without_hooks,
-    ] {
+    ];
+    for survey in test_depth::sample(3, surveys) {
         let quorum = applying(&survey, "quorum/");
         let timing = applying(&survey, "failover-timing/");
         let shape = survey.shape();

@@ -37,10 +37,7 @@ fn mistakes(seed: u64) -> Vec<String> {
     let release = survey.generation;
     let mut passed = 0;
     let mut wrong = Vec::new();
-    for case in all_cases()
-        .iter()
-        .filter(|it| it.generations.contains(&release))
-    {
+    for case in test_depth::sample(5, &all_cases()).filter(|it| it.generations.contains(&release)) {
         // Keep a case that fails its rehearsal: skipping it would hide the failure.
         let rehearsed = survey.rehearse(case, release, TIMEOUT);
         if rehearsed.is_err_and(|why| !why.to_string().contains("not hold")) {
@@ -55,7 +52,10 @@ fn mistakes(seed: u64) -> Vec<String> {
         );
         wrong.extend((row.verdict > Verdict::Passed).then(|| format!("seed {seed}: {row}")));
     }
-    wrong.extend((passed < 100).then(|| format!("seed {seed}: only {passed} cases passed")));
+    wrong.extend(
+        (passed < test_depth::choose(15, 100))
+            .then(|| format!("seed {seed}: only {passed} cases passed")),
+    );
     wrong
 }
 
