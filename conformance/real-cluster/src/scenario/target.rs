@@ -1,5 +1,5 @@
-//! A real cluster as the target of the player: polls it, and applies the supervisor's rules after
-//! each report.
+//! A real cluster as the target of the player: polls its nodes, and supervises the run. The run
+//! ends if no step explains a change or a client's silence, or if an outage lasts too long.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -85,26 +85,34 @@ pub(super) struct NodeEvent {
 
 /// A real cluster on which a scenario is played. [`Self::finish`] sums the run up.
 pub struct RealTarget<'a> {
+    /// Maps the lab's objects to the cluster's.
     pub(super) binding: &'a Binding,
     pub(super) terms: Terms,
+    /// The cluster, which is changed only through its ledger.
     pub(super) guarded: Guarded,
     pub(super) now: Timestamp,
     pub(super) polls: Polls,
     /// The last record that was read from each node's logs.
     records: BTreeMap<String, Records>,
     pub(super) events: VecDeque<NodeEvent>,
+    /// The owners when the latest fault began.
     pub(super) mark: Mark,
+    /// Turns steps into jobs.
     pub(super) translator: Translator<'a>,
     pub(super) jobs: Jobs,
     pub(super) progress: Progress,
+    /// What the polls have shown.
     pub(super) seen: Seen,
+    /// The changes that the steps so far explain.
     pub(super) planned: Planned,
     pub(super) outages: Outages,
+    /// What the next step waits for.
     pub(super) readiness: Readiness,
     pub(super) alarm: Option<Alarm>,
     /// What the record has to mention, although it does not change the verdict.
     pub(super) notes: Vec<(Timestamp, String)>,
     pub(super) clients: Clients,
+    /// Set during the rollback.
     pub(super) undoing: Option<Undoing>,
     workstation: &'a mut dyn Workstation,
     is_interrupted: &'a AtomicBool,
@@ -177,7 +185,8 @@ impl<'a> RealTarget<'a> {
         })
     }
 
-    /// Ends the run. The first failure is its reason, or else the first doubt.
+    /// Ends the run. Its reason is the first failure, or else the first thing that could not be
+    /// observed.
     pub(super) fn raise(&mut self, why: Mismatch, is_urgent: bool) {
         self.raise_at(self.now, why, is_urgent);
     }
@@ -246,6 +255,7 @@ impl<'a> RealTarget<'a> {
         let Some((node, _)) = self.binding.aliases().find(|(_, own)| *own == alias) else {
             return;
         };
+        // After a failed poll the node's session for commands may be dead too.
         if self.polls.of(alias).is_none() && !self.jobs.uses(alias) && self.undoing.is_none() {
             self.guarded.cluster.renew(alias);
         }
@@ -259,7 +269,7 @@ impl<'a> RealTarget<'a> {
         self.events
             .drain(..self.events.len().saturating_sub(EVENTS_MAX));
         self.follow();
-        self.close_if_calm();
+        self.end_explanations_if_calm();
     }
 }
 
@@ -318,7 +328,7 @@ impl ClusterUnderTest for RealTarget<'_> {
     }
 
     fn start(&mut self, id: usize, step: &Step) {
-        self.close_if_calm();
+        self.end_explanations_if_calm();
         self.readiness.note_step();
         let owners = self.owners();
         let job = self.translator.job(id, step, owners.clone());

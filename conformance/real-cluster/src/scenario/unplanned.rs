@@ -267,7 +267,7 @@ impl RealTarget<'_> {
     }
 
     /// Ends the explanations of the steps so far, if the cluster has finished reacting to them.
-    pub(super) fn close_if_calm(&mut self) {
+    pub(super) fn end_explanations_if_calm(&mut self) {
         if !self.planned.is_open() || self.undoing.is_some() || !self.is_calm() {
             return;
         }

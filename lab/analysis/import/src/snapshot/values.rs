@@ -1,4 +1,5 @@
-//! Converts listed texts to typed values.
+//! Converts property values as PowerShell prints them (`High`, `True`, `-1`) to the numbers that
+//! the cluster stores.
 
 use admin_api::{Properties, Value};
 
@@ -19,7 +20,7 @@ const WORDS: [(&str, &str, u64); 10] = [
 ];
 
 /// Returns the properties of a record that have a value, and those of [`NEVER_EMPTY`] even if
-/// empty.
+/// empty. Those always have a value on Windows, so an empty one shows lost data.
 pub(super) fn properties(record: &Record) -> Properties {
     let given = record.fields.iter().filter(|(name, value)| {
         *value != Value::Text(String::new()) || NEVER_EMPTY.contains(&name.as_str())
@@ -29,17 +30,20 @@ pub(super) fn properties(record: &Record) -> Properties {
         .collect()
 }
 
+/// Returns the number that a text stands for, or else the value unchanged. A word that PowerShell
+/// has truncated counts if it fits exactly one of [`WORDS`].
 pub(crate) fn typed(name: &str, value: &Value) -> Value {
     let Value::Text(text) = value else {
         return value.clone();
     };
-    let is_it = |(property, word, _): &&(&str, &str, u64)| {
+    let fits = |(property, word, _): &&(&str, &str, u64)| {
         property.eq_ignore_ascii_case(name) && crate::record::may_be_same(word, text)
     };
-    let number = match WORDS.iter().filter(is_it).collect::<Vec<_>>()[..] {
+    let number = match WORDS.iter().filter(fits).collect::<Vec<_>>()[..] {
         [(.., number)] => Some(*number),
         _ if text.eq_ignore_ascii_case("true") => Some(1),
         _ if text.eq_ignore_ascii_case("false") => Some(0),
+        // The largest DWORD, printed as signed.
         _ if text == "-1" => Some(u32::MAX.into()),
         _ => text.parse().ok(),
     };
@@ -48,8 +52,9 @@ pub(crate) fn typed(name: &str, value: &Value) -> Value {
 
 /// Parses the state of an object with the parser of its kind; unknown if no state is listed.
 pub(super) fn state<T: PartialEq>(record: &Record, parse: fn(&str) -> T) -> Result<T, Problem> {
+    let unknown = parse("");
     match record.get("State") {
-        Some(word) if parse(word) == parse("") => Err(record.place.problem(
+        Some(word) if parse(word) == unknown => Err(record.place.problem(
             format!("`{word}` is not a state of this object"),
             USE_COLLECTOR,
         )),

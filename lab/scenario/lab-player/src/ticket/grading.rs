@@ -1,7 +1,8 @@
 //! The checks that every ticket has besides its own test.
 //!
 //! The author's repair sets the standard: a student's lab has to give clients what the lab gives
-//! them after that repair, and no more.
+//! them after that repair, and no more. A failure is worded as the expectation that was missed, a
+//! colon, and what was found.
 
 use std::cell::OnceCell;
 use std::time::Duration;

@@ -197,7 +197,7 @@ fn path_of(client: &mut Record) -> Option<&mut Path> {
 /// Returns when a request can end differently, or counts, although the lab has not changed.
 fn next_without_change(client: &Record) -> Option<Timestamp> {
     let path = client.path()?;
-    match path.kind == WorkloadKind::SqlWrites || path.has_met_loss {
+    match path.kind == WorkloadKind::SqlWrites || path.may_lose_packets {
         true => Some(path.next),
         false => path.cached_until().map(|it| it.max(path.next)),
     }

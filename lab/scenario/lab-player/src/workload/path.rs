@@ -45,7 +45,7 @@ pub(super) struct Path {
     /// The node that the latest request has got to.
     pub(super) reached: Option<NodeId>,
     /// Whether the networks lose packets at random, as of the latest request.
-    pub(super) has_met_loss: bool,
+    pub(super) may_lose_packets: bool,
     in_burst: bool,
     rng: Rng,
 }
@@ -98,7 +98,7 @@ impl Path {
             next: Timestamp::ZERO,
             backoff: Duration::ZERO,
             reached: None,
-            has_met_loss: false,
+            may_lose_packets: false,
             in_burst: false,
             rng: Rng::new(0, STREAM),
         }

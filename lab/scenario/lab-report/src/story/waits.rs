@@ -39,7 +39,7 @@ pub(crate) enum Ending {
 }
 
 impl Ending {
-    fn of(has_expired: bool) -> Self {
+    fn expired_if(has_expired: bool) -> Self {
         match has_expired {
             true => Self::Expired,
             false => Self::Early,
@@ -141,7 +141,7 @@ impl Timers {
     /// less 1%, because a node's timer may have begun a moment before the log entry that shows it.
     fn end_by(&mut self, key: Key, limit: Duration) -> Option<Duration> {
         let has_expired = self.lasted(key)? >= limit - limit / 100;
-        self.end(key, Ending::of(has_expired))
+        self.end(key, Ending::expired_if(has_expired))
     }
 
     /// Drops a wait without reporting it; returns when it began.
@@ -223,20 +223,20 @@ impl Waits {
                 if matches!(event, WorldEvent::Fault(..)) {
                     timers.last_fault = Some(entry.at);
                 }
-                nodes::of_world(timers, event, self.evicted_at, nodes, plan);
-                self.groups.of_world(event);
-                self.resources.of_world(timers, event);
-                self.products.of_world(timers, event, plan);
+                nodes::note_world_event(timers, event, self.evicted_at, nodes, plan);
+                self.groups.note_world_event(event);
+                self.resources.note_world_event(timers, event);
+                self.products.note_world_event(timers, event, plan);
             }
             EntryKind::Notice(node, notice) => {
                 if matches!(notice, base::Notice::NodeEvicted { .. }) {
                     self.evicted_at = Some(entry.at);
                 }
-                nodes::of_notice(timers, *node, notice, nodes, plan);
-                self.routes.of_notice(timers, *node, notice, plan);
-                self.groups.of_notice(timers, *node, notice, plan);
-                self.resources.of_notice(timers, *node, notice, plan);
-                self.products.of_notice(timers, *node, notice, plan);
+                nodes::note_notice(timers, *node, notice, nodes, plan);
+                self.routes.note_notice(timers, *node, notice, plan);
+                self.groups.note_notice(timers, *node, notice, plan);
+                self.resources.note_notice(timers, *node, notice, plan);
+                self.products.note_notice(timers, *node, notice, plan);
             }
         }
         if nodes.members().is_empty() {

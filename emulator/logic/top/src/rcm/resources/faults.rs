@@ -99,6 +99,7 @@ impl Resources {
         turn.deadlines.set(NodeTimer::Watchdog, first);
     }
 
+    /// Resumes what the stuck I/O has held up: the end of a host, or a device's Terminate.
     fn io_completed(&mut self, turn: &mut Turn<'_, '_>, groups: &mut Groups, id: ResourceId) {
         let blocked = self.faults.blocking.remove(&id).map(|it| it.place);
         self.arm_watchdog(turn);

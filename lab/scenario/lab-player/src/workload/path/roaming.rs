@@ -74,7 +74,7 @@ impl Path {
     /// Puts the client beside a machine of `side` from which it gets to a server, if there is one.
     pub(in crate::workload) fn stand_beside(&mut self, side: Stations, backend: &dyn Backend) {
         let networks = &backend.networks;
-        self.has_met_loss = networks.may_lose_packets();
+        self.may_lose_packets = networks.may_lose_packets();
         let linked = || side.iter().filter(|it| networks.has_link(*it));
         let is_served = |station: &_| {
             let station = *station;

@@ -28,12 +28,13 @@ pub(super) struct Groups {
     joined: BTreeMap<NodeId, Timestamp>,
 }
 
-fn of_cluster(slot: Slot, group: GroupId) -> Key {
+/// Returns the key of a wait that outlasts any one node's cluster service.
+fn cluster_wide_key(slot: Slot, group: GroupId) -> Key {
     (None, slot, Subject::Group(group))
 }
 
 impl Groups {
-    pub(super) fn of_world(&mut self, event: &WorldEvent) {
+    pub(super) fn note_world_event(&mut self, event: &WorldEvent) {
         if let WorldEvent::Asked(_, AdminCommand::SetProperty { object, name, .. }) = event
             && let Object::Group { group } = object
             && name.eq_ignore_ascii_case(OWN_PERIOD)
@@ -42,7 +43,7 @@ impl Groups {
         }
     }
 
-    pub(super) fn of_notice(
+    pub(super) fn note_notice(
         &mut self,
         timers: &mut Timers,
         node: NodeId,
@@ -57,7 +58,7 @@ impl Groups {
                 }
             }
             Notice::GroupUnmonitored { group }
-                if !timers.has(of_cluster(Slot::Isolation, group)) =>
+                if !timers.has(cluster_wide_key(Slot::Isolation, group)) =>
             {
                 let own = plan.hive.dword(&GroupSettings::key(group), OWN_PERIOD);
                 let has_own =
@@ -66,13 +67,14 @@ impl Groups {
                     true => reasons::ISOLATED.by(OWN_PERIOD),
                     false => reasons::ISOLATED,
                 };
-                timers.begin(of_cluster(Slot::Isolation, group), reason);
+                timers.begin(cluster_wide_key(Slot::Isolation, group), reason);
             }
             Notice::GroupMonitored { group } => {
-                let key = of_cluster(Slot::Isolation, group);
+                let key = cluster_wide_key(Slot::Isolation, group);
                 let since = timers.begun.get(&key).map(|it| it.since);
+                // A node that has joined since is taken to be the isolated host.
                 let is_back = self.joined.values().any(|it| Some(*it) > since);
-                timers.end(key, Ending::of(!is_back));
+                timers.end(key, Ending::expired_if(!is_back));
             }
             Notice::OwnerChosen {
                 group,
@@ -89,17 +91,18 @@ impl Groups {
             Notice::GroupMoved { group, .. } | Notice::NoOwnerAvailable { group } => {
                 self.placed.insert(group);
                 let delay = plan.model.group_wait_delay(&plan.defaults);
-                timers.end_by(of_cluster(Slot::Placement, group), delay);
+                timers.end_by(cluster_wide_key(Slot::Placement, group), delay);
             }
             _ => {}
         }
-        of_owner(timers, node, notice, plan);
+        note_owner_notice(timers, node, notice, plan);
     }
 
+    /// Begins each existing group's wait for its preferred owner, when the cluster forms.
     fn await_owners(&self, timers: &mut Timers, plan: &Plan) {
         for &group in plan.model.groups.keys().filter(|it| **it != CORE_GROUP) {
             let is_initial = plan.hive.text(&GroupSettings::key(group), "Name").is_some();
-            let key = of_cluster(Slot::Placement, group);
+            let key = cluster_wide_key(Slot::Placement, group);
             if (is_initial || self.placed.contains(&group)) && !timers.has(key) {
                 timers.begin(key, reasons::PREFERRED);
             }
@@ -108,7 +111,7 @@ impl Groups {
 }
 
 /// Tracks the waits of a group that has an owner.
-fn of_owner(timers: &mut Timers, node: NodeId, notice: &Notice, plan: &Plan) {
+fn note_owner_notice(timers: &mut Timers, node: NodeId, notice: &Notice, plan: &Plan) {
     let here = |slot, group| (Some(node), slot, Subject::Group(group));
     match *notice {
         Notice::LostOwnerAwaited { group, span, .. } => {
@@ -135,25 +138,27 @@ fn of_owner(timers: &mut Timers, node: NodeId, notice: &Notice, plan: &Plan) {
             let timeout = plan.model.cluster.group_dependency_timeout;
             timers.end_by(here(Slot::Provider, group), timeout);
             // End the wait for the lost owner too: that node may have announced that it has
-            // stopped, which shortens the wait.
-            let mut providers = plan.model.of_group(group);
-            if !providers.any(|(id, _)| disk_of(plan, id).is_some()) {
+            // stopped, which shortens the wait. What a disk fences starts without that wait, so
+            // only in a group without disks does a start show that it is over.
+            let mut resources = plan.model.of_group(group);
+            if !resources.any(|(id, _)| disk_of(plan, id).is_some()) {
                 timers.end(here(Slot::LostOwner, group), Early);
             }
         }
+        // The wait for room shares the slot of providers, because both end when a resource starts.
         Notice::GroupPreempted { group, .. } => {
             timers.begin(here(Slot::Provider, group), reasons::ROOM);
         }
-        Notice::MoveQueued { group, .. } if !timers.has(of_cluster(Slot::Queue, group)) => {
-            timers.begin(of_cluster(Slot::Queue, group), reasons::QUEUE);
+        Notice::MoveQueued { group, .. } if !timers.has(cluster_wide_key(Slot::Queue, group)) => {
+            timers.begin(cluster_wide_key(Slot::Queue, group), reasons::QUEUE);
         }
         Notice::QueuedMoveFailed { group } => {
-            timers.end(of_cluster(Slot::Queue, group), Early);
+            timers.end(cluster_wide_key(Slot::Queue, group), Early);
         }
         Notice::GroupMoved {
             group, from, to, ..
         } => {
-            timers.end(of_cluster(Slot::Queue, group), Early);
+            timers.end(cluster_wide_key(Slot::Queue, group), Early);
             for slot in [Slot::LostOwner, Slot::Provider] {
                 if from.is_some_and(|it| it != to) {
                     timers.end((from, slot, Subject::Group(group)), Early);

@@ -30,7 +30,7 @@ fn of_machine(node: NodeId, slot: Slot) -> Key {
     (None, slot, Subject::Node(node))
 }
 
-pub(super) fn of_world(
+pub(super) fn note_world_event(
     timers: &mut Timers,
     event: &WorldEvent,
     evicted_at: Option<Timestamp>,
@@ -123,7 +123,7 @@ fn falls_silent(timers: &mut Timers, peer: NodeId, nodes: &Nodes, plan: &Plan) {
     }
 }
 
-pub(super) fn of_notice(
+pub(super) fn note_notice(
     timers: &mut Timers,
     node: NodeId,
     notice: &Notice,
@@ -144,7 +144,12 @@ fn of_membership(timers: &mut Timers, node: NodeId, notice: &Notice, nodes: &Nod
                 let silence = timers.now.since(last_heard);
                 let is_early = silence < plan.settings.heartbeat(node, peer).detection();
                 let reason = reasons::heartbeats(plan.settings.distance(node, peer));
-                timers.add(Subject::Node(peer), reason, Ending::of(!is_early), silence);
+                timers.add(
+                    Subject::Node(peer),
+                    reason,
+                    Ending::expired_if(!is_early),
+                    silence,
+                );
             }
         }
         Notice::Regroup { stage, .. } => {
@@ -207,7 +212,7 @@ fn of_quorum(timers: &mut Timers, node: NodeId, notice: &Notice, nodes: &Nodes, 
                 begun.reason = delay;
             }
             let covered = timers.begun.get(&key).map(|it| it.covered);
-            let span = timers.end(key, Ending::of(is_over || delay.is_some()));
+            let span = timers.end(key, Ending::expired_if(is_over || delay.is_some()));
             let rest = span
                 .zip(covered)
                 .map(|(all, part)| all.saturating_sub(part));

@@ -23,7 +23,12 @@ pub(super) struct Products {
 impl Products {
     /// Begins a primary's wait for a secondary whose machine has gone off. The secondary cannot log
     /// the end of that wait, so the wait gets a fixed end time.
-    pub(super) fn of_world(&mut self, timers: &mut Timers, event: &WorldEvent, plan: &Plan) {
+    pub(super) fn note_world_event(
+        &mut self,
+        timers: &mut Timers,
+        event: &WorldEvent,
+        plan: &Plan,
+    ) {
         let (WorldEvent::PowerOff(node) | WorldEvent::BugCheck(node, _)) = *event else {
             return;
         };
@@ -41,7 +46,7 @@ impl Products {
         }
     }
 
-    pub(super) fn of_notice(
+    pub(super) fn note_notice(
         &mut self,
         timers: &mut Timers,
         node: NodeId,

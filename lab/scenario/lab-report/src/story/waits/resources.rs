@@ -40,7 +40,7 @@ fn key(node: NodeId, slot: Slot, resource: ResourceId) -> Key {
 }
 
 impl Resources {
-    pub(super) fn of_world(&mut self, timers: &mut Timers, event: &WorldEvent) {
+    pub(super) fn note_world_event(&mut self, timers: &mut Timers, event: &WorldEvent) {
         match *event {
             WorldEvent::Fault(id, fault) => {
                 let Some(resource) = fault.resource() else {
@@ -72,7 +72,7 @@ impl Resources {
         }
     }
 
-    pub(super) fn of_notice(
+    pub(super) fn note_notice(
         &mut self,
         timers: &mut Timers,
         node: NodeId,

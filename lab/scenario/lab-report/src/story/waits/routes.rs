@@ -18,7 +18,7 @@ const VERDICT_TIME: Duration = Duration::from_secs(5);
 pub(super) struct Routes(BTreeMap<(NodeId, NodeId), (Timestamp, Duration)>);
 
 impl Routes {
-    pub(super) fn of_notice(
+    pub(super) fn note_notice(
         &mut self,
         timers: &mut Timers,
         node: NodeId,
