@@ -57,6 +57,10 @@ impl Work {
         })
     }
 
+    fn is_same_command(&self, other: &Self) -> bool {
+        self.command == other.command && self.program == other.program
+    }
+
     fn is_conformance(&self) -> bool {
         self.command.first().is_some_and(|it| it == "conformance")
     }
@@ -81,6 +85,29 @@ pub(crate) struct Earlier<F> {
     pub(crate) found: F,
     /// The time of their last save, as text.
     pub(crate) saved: String,
+}
+
+/// Refuses a folder in which another run has begun its shards, because `merge` could not join them.
+fn refuse_other_shards(folder: &Path, work: &Work, own: Shard) -> anyhow::Result<()> {
+    let because = || format!("cannot read the folder {}", folder.display());
+    let (_, count) = own;
+    let ending = format!("-of-{count}.json");
+    let is_other = |file: &str| file.ends_with(&ending) && file != name(own);
+    let mut others = fs::read_dir(folder)
+        .with_context(because)?
+        .flatten()
+        .filter(|entry| entry.file_name().to_str().is_some_and(is_other))
+        .map(|entry| entry.path());
+    // Each has passed this check, so one stands for all. `merge` names those that are damaged.
+    let other = others.find_map(|path| Some((read::<Value>(&path).ok()?, path)));
+    if let Some((record, path)) = other {
+        ensure!(
+            record.work.is_same_command(work),
+            "{} is of another run or of another build of looksalive; take another folder",
+            path.display()
+        );
+    }
+    Ok(())
 }
 
 /// The writer of a shard's file.
@@ -115,14 +142,13 @@ impl Journal {
         if is_report && path.exists() && read(&path).map_or(true, is_unrelated) {
             Folder(folder).set_aside(&name(shard))?;
         }
+        refuse_other_shards(folder, &work, shard)?;
         let mut earlier = None;
         if path.exists() {
             let before: Record<Value> = read(&path)?;
             let saved = written_at(&path)?;
             let shown = path.display();
-            let is_same = before.work.command == work.command
-                && before.work.program == work.program
-                && before.shard == shard;
+            let is_same = before.work.is_same_command(&work) && before.shard == shard;
             ensure!(
                 is_same || is_report && before.complete,
                 "{shown} is of another run or of another build of looksalive; take another folder"

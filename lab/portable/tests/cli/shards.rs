@@ -112,6 +112,19 @@ fn a_shard_that_was_killed_goes_on_where_it_was() {
 }
 
 #[test]
+fn a_shard_does_not_join_those_of_another_command() {
+    let folder = tempfile::tempdir().expect("there is room");
+    let path = folder.path().to_str().expect("the path is text");
+    let run = |seeds, shard| {
+        let line = ["swarm", seeds, "--for=1s", "--report", path, shard];
+        looksalive(&line).status.code()
+    };
+    assert_eq!(run("--seeds=4", "--shard=2/2"), Some(0));
+    assert_eq!(run("--seeds=2", "--shard=1/2"), Some(3));
+    assert_eq!(run("--seeds=4", "--shard=1/2"), Some(0));
+}
+
+#[test]
 fn finished_swarm_runs_again() {
     let folder = tempfile::tempdir().unwrap();
     let report = [
