@@ -94,9 +94,11 @@ pub(crate) struct Instance {
     closing: Arc<AtomicBool>,
     /// Whether a script call was abandoned; the script is then not run again.
     given_up: bool,
+    // The number of the latest run (start of a program). Messages of earlier runs are ignored.
     runs: u64,
     /// The last run number whose exit was reported.
     reported: u64,
+    // The number of health checks so far; under a flapping fault every second one fails.
     checks: u64,
     /// The number of Online calls that have returned pending.
     probes: u64,
@@ -295,7 +297,6 @@ impl Instance {
         Ok(known)
     }
 
-    /// Returns the settings for starting the resource's program.
     fn program_start<'a>(&'a self, argument: Option<&'a str>) -> Start<'a> {
         let folder = match self.spec.parameters.runner() {
             Runner::Program { directory, .. } => self.value(directory),

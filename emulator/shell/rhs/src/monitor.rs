@@ -33,6 +33,7 @@ struct Calls {
     last: u32,
     /// The unanswered calls by frame id: the node's call number, and whether the reply has output.
     open: BTreeMap<u32, (u64, bool)>,
+    // The latest Online or Offline, which the DLL's status reports and signals refer to.
     transition: Transition,
 }
 

@@ -1,4 +1,5 @@
-//! A running plug-in program: exchanges protocol lines with it, and tracks its unanswered calls.
+//! A running plug-in, which is a program or resource DLL that implements a resource's entry points:
+//! exchanges messages with it, and tracks its unanswered calls.
 
 use std::collections::BTreeMap;
 use std::io::{self, BufRead, BufReader, Read, Write};

@@ -126,8 +126,11 @@ struct Driver {
     _server: Option<ServerService>,
     telemetry: Telemetry,
     trace_frames: bool,
+    // The environment marker by which the node's processes are found and killed.
     mark: String,
+    // The administrators' requests that wait for a reply.
     asked: BTreeMap<RequestId, oneshot::Sender<Answer>>,
+    // The snapshot that was last reported.
     shown: Option<NodeSnapshot>,
     /// The hang policy last sent to the network driver.
     hang_policy: Option<HangPolicy>,

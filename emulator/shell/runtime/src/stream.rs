@@ -1,4 +1,4 @@
-//! Frames on asynchronous streams.
+//! Frames (a four-byte length, then an encoded value) on asynchronous streams.
 
 use std::io;
 use std::time::Duration;

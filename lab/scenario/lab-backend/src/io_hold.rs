@@ -1,4 +1,4 @@
-//! Decides when a node holds the I/O of a disk, in the same way on every backend.
+//! Decides, alike on every backend, when a node holds a disk's I/O: lets it wait instead of fail.
 //!
 //! A hold begins when a running machine loses its last path to a disk, or the disk stops answering.
 //! It ends when the disk is back, or its timer expires; from then on I/O fails until the disk is

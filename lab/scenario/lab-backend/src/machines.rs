@@ -21,7 +21,6 @@ pub const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(120);
 /// The shortest delay before a failed start of the service is retried.
 const START_AGAIN: Duration = Duration::from_secs(1);
 
-/// Returns a node's machine if it satisfies `wanted`.
 fn machine_if(
     lab: &mut dyn Backend,
     node: NodeId,
@@ -336,6 +335,7 @@ pub fn on_due(lab: &mut dyn Backend, node: NodeId, due: Due) {
         return;
     };
     match due {
+        // Each start, stop and power-off changes `start_request`, which cancels earlier actions.
         Due::Start { start_request } if machine.start_request == start_request => {
             start_now(lab, node, due)
         }

@@ -37,6 +37,7 @@ pub struct RunChange {
 /// The externally visible state of all resources.
 #[derive(Clone, Debug)]
 pub struct Outside {
+    // The nodes that serve each thing: an address, name, server, share or program.
     served: BTreeMap<ExposedObject, NodeSet>,
     /// The things that more than one node serves, according to `served`.
     shared: SharedMap<ExposedObject, NodeSet>,
@@ -61,6 +62,7 @@ pub struct Outside {
     runs: BTreeMap<ResourceId, NodeSet>,
     /// The resources that run on more than one node, according to `runs`.
     twice: SharedMap<ResourceId, NodeSet>,
+    // The starts and stops that the backend has yet to take.
     changes: Vec<RunChange>,
     memory: memory::Memory,
     products: Products,
@@ -266,7 +268,6 @@ impl Outside {
         &self.shared
     }
 
-    /// Changes the nodes that serve a thing.
     fn set_served(&mut self, thing: ExposedObject, change: impl FnOnce(NodeSet) -> NodeSet) {
         let nodes = change(self.served(&thing));
         match nodes.len() {

@@ -1,4 +1,5 @@
-//! Plans the cluster-wide settings, the members and the other machines.
+//! Builds the cluster-wide settings, the members and the other machines of the plan, which is a lab
+//! file resolved into the configuration that backends run.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

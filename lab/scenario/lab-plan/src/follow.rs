@@ -1,4 +1,5 @@
-//! Updates the plan to what administrators change in a running cluster.
+//! Updates the plan (the configuration built from the lab file) to what administrators change in a
+//! running cluster, so that checkers and reports see the current groups, resources and settings.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;

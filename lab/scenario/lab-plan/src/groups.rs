@@ -1,5 +1,5 @@
-//! Plans groups and resources: first the core group with the cluster's address, name and witness,
-//! then those of the lab file.
+//! Turns the groups and resources of a lab file into those of the cluster database, with ids. The
+//! core group comes first, with the cluster's address, name and witness.
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
@@ -405,7 +405,6 @@ impl<'a> Planner<'a> {
     }
 }
 
-/// Registers the types that the lab declares.
 fn register_types(lab: &Lab, defaults: &Defaults, model: &mut Model) {
     for declared in &lab.cluster.resource_types {
         let registration = Registration {

@@ -1,4 +1,4 @@
-//! Plans arrays, disks and witness shares.
+//! Resolves the arrays, disks and witness shares of a lab file into the form that backends build.
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;

@@ -1,4 +1,5 @@
 //! Finds the part of an outage that rests on the lab's assumed start times, not on the cluster.
+//! Those come from `times` in the lab file or from defaults, so a real cluster may differ there.
 
 use std::collections::BTreeMap;
 use std::ops::Range;

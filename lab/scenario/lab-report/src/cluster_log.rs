@@ -78,7 +78,6 @@ pub fn windows_file(node: &str, text: &str) -> (String, Vec<u8>) {
     (format!("{node}_cluster.log"), bytes.collect())
 }
 
-/// A builder of one node's log.
 struct NodeLog<'a> {
     plan: &'a Plan,
     start: WallTime,

@@ -67,6 +67,7 @@ pub struct Clusdisk {
     key: ReservationKey,
     timing: Timing,
     next_io: u64,
+    // The disk of each command that has not completed.
     flights: BTreeMap<IoId, DiskId>,
     disks: BTreeMap<DiskId, Disk>,
     /// The disks that are held and defended.

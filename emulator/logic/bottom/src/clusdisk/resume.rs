@@ -13,6 +13,7 @@ use super::disk::{Disk, Flight, Phase, Purpose, read};
 impl Disk {
     /// Handles [`Outcome::PathRestored`].
     pub(super) fn resume(&mut self, now: Timestamp, flight: Flight) {
+        // The unit may have lost power meanwhile, which restarts its count of registrations.
         self.generation = None;
         if let Some((_, outcome)) = self
             .deferred
@@ -22,6 +23,7 @@ impl Disk {
             *outcome = Outcome::PathRestored;
         }
         match self.phase {
+            // The target had lost this node's reservation, so nothing has kept other nodes away.
             _ if self.retaking => self.lose(),
             // The holder may have been held too, so it gets a whole challenge to defend its disk.
             Phase::Arbitrating | Phase::Contesting => self.register(),
@@ -30,6 +32,7 @@ impl Disk {
                 self.send(Purpose::Verify, read(InAction::ReadReservation));
             }
             Phase::Held => {
+                // The command waits in `deferred` for a check, unless it is part of that check.
                 if !flight.purpose.is_proof() {
                     self.deferred = Some((flight, Outcome::PathRestored));
                 }

@@ -54,7 +54,6 @@ impl Job {
     }
 }
 
-/// The jobs of one volume.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Jobs {
     file: Option<SharedFile>,
@@ -129,7 +128,6 @@ impl Jobs {
     }
 }
 
-/// Reports the result of a job to its origin.
 fn end(disk: DiskId, from: From, result: IoResult, out: &mut Outbox<Output>) {
     match from {
         From::Here { ticket } => out.push(Output::Done { ticket, result }),

@@ -37,12 +37,13 @@ pub const PAUSE_MAX: Duration = Duration::from_secs(60);
 /// the disk again after another node has removed the registration.
 const RETRY: Duration = Duration::from_millis(500);
 
-/// One volume.
 #[derive(Clone, Debug)]
 struct Volume {
+    // Not a cluster role: the volume's owner, state and flags, as resource control last sent them.
     role: Role,
     state: VolumeState,
     is_coordinator: bool,
+    // The last node on which the volume was online.
     last_owner: Option<NodeId>,
     /// Whether this node has a working path to the disk, as clusdisk last reported.
     path: Option<bool>,
@@ -79,6 +80,7 @@ impl Volume {
 #[derive(Clone, Debug, Default)]
 pub struct Csvfs {
     volumes: BTreeMap<DiskId, Volume>,
+    // The number of the last request to a coordinator.
     requests: u64,
 }
 

@@ -6,7 +6,8 @@ use base::{NodeId, NodeSet, Outbox};
 use super::{Netft, Output};
 
 impl Netft {
-    /// Reports lost communication with those `peers` that have missed `limit` heartbeats on a link.
+    /// Reports lost communication with those `peers` that have missed `limit` heartbeats on the
+    /// network whose index in `links` is `slot`.
     pub(super) fn tell_silent(
         &mut self,
         slot: usize,

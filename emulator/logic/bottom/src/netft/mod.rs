@@ -55,6 +55,7 @@ struct Rhythm {
 pub struct Netft {
     incarnation: Incarnation,
     rhythms: Vec<Rhythm>,
+    // One for each network, with the routes over it. A `slot` is an index into this list.
     links: Vec<Link>,
     /// The incarnations of each peer, by node index.
     incarnations: Vec<Incarnations>,

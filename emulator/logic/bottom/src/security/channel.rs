@@ -16,7 +16,6 @@ use sha2::Sha256;
 
 use super::messages::{Refusal, Secret, SecurityLevel};
 
-/// Bytes of a tag.
 pub(super) const TAG_LEN: usize = 16;
 /// The size of the replay window. A frame that is this many numbers behind the newest one is
 /// refused as a replay.
@@ -68,7 +67,6 @@ pub(super) struct Frame<'a> {
     pub(super) rest: &'a [u8],
 }
 
-/// One secured connection.
 #[derive(Clone)]
 pub(super) struct Channel {
     out: Keys,

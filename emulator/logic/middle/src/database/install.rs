@@ -1,5 +1,10 @@
 //! Replaces the local replica of the cluster database, at the request of the global update manager
-//! (gum) or with a newer copy from the witness disk.
+//! (gum) or with a newer copy from the witness disk, and begins the database's epochs.
+//!
+//! An epoch here is not that of a view, but the part of the Paxos tag (the replica's version) that
+//! is compared first. When a cluster forms, the node whose replica the others copy raises it, so
+//! that the new cluster's updates outrank what absent nodes have from earlier epochs. A ForceQuorum
+//! start takes an epoch above all ordinary ones, which counts even before the first update.
 
 use std::sync::Arc;
 
@@ -45,7 +50,6 @@ impl Database {
         self.request = Some(request);
     }
 
-    /// Starts gum's latest request.
     pub(super) fn serve(&mut self, cx: &Context<'_>, out: &mut Outbox<Output>) {
         match self.request.take() {
             Some(Request::Install(snapshot)) => self.install(cx, snapshot, out),
@@ -77,6 +81,7 @@ impl Database {
         self.replica.begin(record);
         self.witness.changed();
         self.publish(out);
+        // `installation` numbers gum's requests, and only the latest is answered.
         if installation == self.installation {
             out.push(Output::Installed);
         }

@@ -1,5 +1,9 @@
 //! Reconciles the local replica with the copy on the witness disk by their Paxos tags (QRM-11,
 //! QRM-12).
+//!
+//! This follows each acquisition of the disk. A node that is not yet a member adopts a newer copy,
+//! which has updates that it missed. An older or missing copy is overwritten. If the copy shows
+//! that the cluster has continued without a member, that member must rejoin instead.
 
 use base::{DiskId, Feature, Outbox, StartMode, WitnessLog};
 use bottom::clusdisk;
@@ -12,7 +16,6 @@ use crate::Context;
 use crate::membership::Reconciliation;
 use crate::settings::Settings;
 
-/// The current step of a reconciliation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Reconcile {
     /// The two slots that store the copy on the witness disk are being read.

@@ -1,4 +1,8 @@
 //! One node's replica of the cluster database, and the log records that change it.
+//!
+//! An update is first prepared, then committed, which applies it. After a restart the replica is
+//! rebuilt from the last checkpoint and the records after it. An epoch is the part of the Paxos tag
+//! that rises when a cluster forms.
 
 use std::sync::Arc;
 
@@ -138,7 +142,6 @@ impl Replica {
         }
     }
 
-    /// Returns the number of the prepared update.
     pub(super) fn prepared_number(&self) -> Option<u64> {
         self.prepared.as_ref().map(|update| update.key.number)
     }
@@ -181,6 +184,7 @@ impl Replica {
         expected: Option<&Checkpoint>,
     ) -> Result<Self, Misfit> {
         let mut replica = match (checkpoint, expected) {
+            // `expected` only saves decoding a checkpoint whose content is known.
             (Some(bytes), Some(expected)) if bytes == expected.bytes => expected.replica.clone(),
             (Some(bytes), _) => Self::from_bytes(bytes)?,
             (None, _) => Self::default(),
@@ -217,6 +221,7 @@ impl Replica {
             Record::Epoch { next_epoch } => self.tag.next_epoch = *next_epoch,
             Record::Forced { epoch } => {
                 (self.tag.next_epoch, self.tag.last_epoch) = (*epoch, *epoch);
+                // Otherwise committing the prepared update would take the tag back to its epoch.
                 if let Some(agreed) = &mut self.prepared {
                     agreed.tag_epoch = *epoch;
                 }

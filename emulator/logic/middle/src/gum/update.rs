@@ -1,4 +1,8 @@
 //! The two-phase commit of one global update.
+//!
+//! The member with the lock (`token`) sends `Prepare` to all members, and `Commit` once enough have
+//! prepared the update. A proposal without changes is a claim: its proposer is told when it has the
+//! lock, and only then computes them.
 
 use std::sync::Arc;
 
@@ -98,7 +102,6 @@ impl Gum {
         Self::to_all(cx, Message::Prepare { update }, out);
     }
 
-    /// Handles a `Prepare` from the lock holder.
     pub(super) fn prepare(
         &mut self,
         cx: &Context<'_>,

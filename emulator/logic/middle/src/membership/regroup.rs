@@ -323,7 +323,6 @@ impl Membership {
         out.push(Output::Promised);
     }
 
-    /// Handles a coordinator's proposal.
     pub(super) fn proposed(
         &mut self,
         cx: &mut Context<'_>,
@@ -336,6 +335,7 @@ impl Membership {
             self.tick(cx, out);
             return;
         }
+        // A node takes part in one proposal of an epoch at most, and in none of an older epoch.
         let late = view.epoch < self.epoch;
         let bound = match &self.state {
             State::ExpectPromises { view: own, .. } | State::ExpectRepair { view: own, .. } => {
@@ -358,7 +358,6 @@ impl Membership {
         out.push(Output::Repair { next, members });
     }
 
-    /// Handles a member's promise.
     pub(super) fn promised_by(
         &mut self,
         cx: &mut Context<'_>,
@@ -426,7 +425,6 @@ impl Membership {
         }
     }
 
-    /// Handles the coordinator's `Install`.
     pub(super) fn installed(
         &mut self,
         cx: &mut Context<'_>,

@@ -1,4 +1,5 @@
-//! What a node says of itself when it promises to join a view.
+//! What a node says of itself when it promises to join a view. The reports become part of the view,
+//! and decide whose database the members copy and by when a lost node has stopped.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,7 +10,6 @@ use super::{MemberReport, Membership};
 use crate::Context;
 
 impl Membership {
-    /// Returns this node's report for its promise.
     pub(super) fn report(&self, cx: &Context<'_>) -> MemberReport {
         let departures = cx.facts.departures.iter();
         MemberReport {
@@ -45,6 +45,7 @@ impl Membership {
         }
     }
 
+    /// Returns for how long this node has not heard each node that it cannot reach.
     fn silent(&self, cx: &Context<'_>) -> BTreeMap<NodeId, Duration> {
         let now = cx.now.mono;
         let facts = cx.facts;

@@ -29,6 +29,7 @@ struct Open<P> {
 /// Requests of another node.
 #[derive(Clone, Debug, Default)]
 struct Heard {
+    // The node's oldest open request. Earlier ones are ignored, so `requests` can forget them.
     oldest: u64,
     requests: BTreeSet<u64>,
 }
@@ -118,7 +119,6 @@ impl<P> Rounds<P> {
         Some((self.round(request), to, payload))
     }
 
-    /// Returns when the next round is due for retransmission.
     pub(super) fn repair_at(&self) -> Option<Timestamp> {
         self.open.values().filter_map(|open| open.repair_at).min()
     }

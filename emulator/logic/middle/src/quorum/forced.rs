@@ -1,4 +1,5 @@
-//! Forced quorum (ForceQuorum, FixQuorum; reference section 4.3), and how it ends.
+//! Ends forced quorum (ForceQuorum, FixQuorum; reference section 4.3): the state in which a cluster
+//! runs without enough votes, because an administrator has started it that way.
 
 use base::Outbox;
 

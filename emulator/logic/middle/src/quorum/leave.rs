@@ -1,5 +1,5 @@
 //! A graceful stop: the node announces it and hands its vote over before it ends (reference section
-//! 4.2).
+//! 4.2). The handover is an update that recomputes the dynamic weights for the members that stay.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! The quorum manager's updates of the database.
+//! The quorum manager's updates of the database: vote weights, a failed witness, and forced quorum.
 //!
 //! They are computed under the update lock. Weights computed before an eviction could give a vote
 //! to the evicted node, after which the cluster could never form again.

@@ -284,7 +284,6 @@ impl Manager for Resilience {
     }
 }
 
-/// Returns the notices for a change of a node's standing.
 fn notices(node: NodeId, was: NodeStanding, is: NodeStanding) -> Vec<Notice> {
     let ended = (was == NodeStanding::Isolated).then_some(Notice::NodeIsolationEnded { node });
     let begun = match is {
@@ -295,7 +294,6 @@ fn notices(node: NodeId, was: NodeStanding, is: NodeStanding) -> Vec<Notice> {
     ended.into_iter().chain(begun).collect()
 }
 
-/// Returns whether a node owns a group with a virtual machine.
 fn runs_machines(facts: &Facts, node: NodeId) -> bool {
     groups_of_machines(facts, node).next().is_some()
 }

@@ -143,7 +143,7 @@ pub struct Topology {
     /// The states that were last logged.
     networks: BTreeMap<NetworkId, NetworkState>,
     states: BTreeMap<(NodeId, NetworkId), InterfaceState>,
-    /// The fact of that name, as last published.
+    /// Whether this node has no link on any network that the cluster uses, as last published.
     unplugged: bool,
     timers: Timers<Timer, { Timer::COUNT }>,
 }

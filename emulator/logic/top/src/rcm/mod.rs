@@ -4,10 +4,11 @@
 //! sections 1, 2, 3 and 13. Publishes what runs on this node (`crate::Facts`); reads view, object
 //! table, hive, settings and disk facts.
 //!
-//! Every node runs the groups that the object table gives it and reports their settled states by
-//! global updates. An owner decides where its own group goes, because it has to take it offline
-//! first anyway; the view's leader decides for groups without a living owner. During a regroup
-//! nothing is decided or proposed, and running resources stay online.
+//! Every node runs the groups that the object table (the replicated record of owners and states)
+//! gives it, and reports their settled states by global updates. An owner decides where its own
+//! group goes, because it has to take it offline first anyway; the view's leader decides for groups
+//! without a living owner. During a regroup nothing is decided or proposed, and running resources
+//! stay online.
 //!
 //! [`Rcm`] only routes inputs to the parts that own the state. Each part calls only those after it:
 //!

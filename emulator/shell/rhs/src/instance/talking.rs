@@ -1,5 +1,6 @@
-//! Runs resources that are plug-in programs. Calls are forwarded as they arrive, so one can
-//! overtake another, and replies come back as `Work` messages.
+//! Runs resources that are plug-ins: programs or resource DLLs that implement the entry points
+//! themselves. Calls are forwarded as they arrive, so one can overtake another, and replies come
+//! back as `Work` messages.
 
 use std::sync::mpsc::Receiver;
 use std::time::{Duration, Instant};

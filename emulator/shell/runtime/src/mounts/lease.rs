@@ -1,4 +1,6 @@
-//! The lease that permits a mounted file system to do I/O.
+//! The lease that permits a mounted file system to do I/O. The cluster disk driver renews it while
+//! this node holds the disk, so that a node which was frozen cannot write after another has taken
+//! the disk. Commands wait while the lease has run out, and fail once it is revoked.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,5 +1,6 @@
 //! A cluster member's state for a shared volume. It hides a change of the volume's coordinator (the
-//! node that serves all I/O) from the member's programs.
+//! node that serves all I/O) from the member's programs: it sends the new one its open files, locks
+//! and unsynced writes (it resumes its session), and then repeats the request.
 
 use std::collections::{BTreeMap, BTreeSet};
 

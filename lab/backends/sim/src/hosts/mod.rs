@@ -28,7 +28,6 @@ use stall::Stalled;
 use top::rcm::{EntryPoint, EntryResult, HostCommand, HostReport, ResourceSpec};
 use top::restype::{Check, CheckpointKey};
 
-/// How long a control code takes.
 const CONTROL_TIME: Duration = Duration::from_millis(1);
 
 /// The delay before Online retries a resource that is still starting.
@@ -104,6 +103,7 @@ pub(crate) struct Hosts {
     attempts: u64,
 }
 
+/// The actions that follow from a command, each with its delay.
 type Steps = Vec<(Duration, Later)>;
 
 impl Hosts {

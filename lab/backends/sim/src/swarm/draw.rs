@@ -144,6 +144,7 @@ impl<'a> Drawer<'a> {
             let kind = self.rng.pick(&kinds).and_then(|it| self.rng.pick(it));
             acts.extend(kind.and_then(|it| Some((at, self.act(it.template)?))));
         }
+        // In a lab that the user has given (`keeps_design`), drop steps that do lasting damage.
         let needed = self.needed_nodes();
         let destroys = |act: &Act| match act.as_operation() {
             Some(Operation::EvictNodes { nodes }) => nodes.iter().any(|it| needed.contains(it)),

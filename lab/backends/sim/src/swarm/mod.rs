@@ -1,6 +1,6 @@
-//! A swarm: many simulated runs with random faults, one per seed. Each seed expands to a printable
-//! plan, runs through a safety phase in which anything may fail and a liveness phase in which
-//! nothing does, and leaves a trace.
+//! A swarm: many simulated runs with random faults, one per seed. Each seed expands to a plan: a
+//! lab with timed faults and operations (acts). The plan runs through a safety phase, in which
+//! anything may fail, and a liveness phase, in which nothing does and the cluster must recover.
 
 mod act;
 mod conditions;

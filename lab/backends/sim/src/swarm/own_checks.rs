@@ -1,7 +1,8 @@
-//! Judges a lab file's own `verify` rules, limits and `always` under the faults of a seed.
+//! Checks a lab file's own `verify` rules, limits and `always` under the random faults of a seed.
 //!
-//! The plan is played a second time as an ordinary lab, with its clients. Operations that
-//! reconfigure the cluster or give up data are left out, because they are not the design's fault.
+//! The seed's plan (its timed faults and operations) is played a second time as an ordinary lab,
+//! with its clients. Operations that reconfigure the cluster or give up data are left out, because
+//! they are not the design's fault.
 
 use std::time::Duration;
 
@@ -18,7 +19,6 @@ use crate::world::Options;
 /// How long the cluster gets to recover, before clients read their data back.
 const RECOVERY: Duration = Duration::from_secs(300);
 
-/// The result of a lab's own checks.
 #[derive(Debug, Default)]
 pub(super) struct OwnChecks {
     pub(super) failure: Option<Failure>,

@@ -1,5 +1,6 @@
-//! The second stage of the liveness phase: a simulated administrator restores whatever a rule has
-//! kept down in the first.
+//! The last stage of a run with random faults, after the faults have ended and the cluster has done
+//! what it can alone. A simulated administrator restores what rightly stayed down, such as stopped
+//! or evicted nodes. The run fails unless all nodes and groups are then back in time.
 
 use std::time::Duration;
 

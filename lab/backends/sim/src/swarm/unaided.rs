@@ -1,5 +1,6 @@
-//! The first stage of the liveness phase: all faults have ended, and nobody helps. Every node and
-//! role has to come back, unless a rule of [`lab_report::down`] keeps it down.
+//! The first stage of recovery in a run with random faults: all faults have ended, and nobody
+//! helps. Every node and role has to come back, unless a rule of [`lab_report::down`] keeps it
+//! down: a documented reason, such as a stopped service or used-up restarts.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -56,6 +57,8 @@ impl Run<'_> {
             let ends = all.iter().filter_map(|it| it.rule?.ends_at());
             let next_end = ends.filter(|it| *it < healed_at + HORIZON).min();
             deadline = deadline.max(next_end.unwrap_or(calm_at) + allowed);
+            // Fail if something is down without an excuse at the deadline. Pass once everything has
+            // been up or excused for `STEADY`, and no retry or end of a quarantine is due.
             let until = match (unexcused, next_end) {
                 (Some(down), _) if now >= deadline => return Err(self.left_down(*down, healed_at)),
                 (None, None) if now >= busy_at + STEADY => break,

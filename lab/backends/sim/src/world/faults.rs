@@ -1,5 +1,5 @@
 //! Applies fault commands to the simulated networks, disks and resources; [`lab_backend::faults`]
-//! has the rules.
+//! decides which commands inject and heal a fault.
 
 use std::time::Duration;
 

@@ -1,5 +1,5 @@
-//! Keeps the I/O that nodes hold, and ends it with the hold; [`lab_backend::io_hold`] has the
-//! rules.
+//! Keeps the I/O that waits for an unreachable disk (a hold), and ends it with the hold.
+//! [`lab_backend::io_hold`] decides when a hold begins and ends.
 
 use base::{DiskId, IoId, NodeId, ResourceId};
 use node::Event;

@@ -34,6 +34,7 @@ impl World {
                 self.review_at = at + REVIEW_EVERY;
                 self.check(&Change::Time);
             }
+            // `touched` has the nodes whose snapshots must be taken again.
             if !self.touched.is_empty() || self.state.outside.has_changes() {
                 self.observe();
             }
@@ -194,6 +195,7 @@ impl World {
         let Some(server) = self.servers.get_mut(node.index()) else {
             return;
         };
+        // The wake-up was replaced by an earlier one, or its service has ended.
         if generation != server.wake_generation {
             return;
         }

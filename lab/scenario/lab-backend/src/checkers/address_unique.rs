@@ -1,4 +1,5 @@
-//! No address answers from two machines (ADDR-1). The exemptions are those of [`Exclusive`].
+//! No address answers from two machines (ADDR-1). A paused node and the sides of a forced quorum
+//! are exempt, and a lost owner has until its stop deadline; see [`Exclusive`].
 
 use base::NodeSet;
 use lab_environment::outside::ExposedObject;
@@ -6,7 +7,6 @@ use lab_environment::outside::ExposedObject;
 use super::exclusive::{Exclusive, Shared};
 use super::{Change, Checker, Exemptions, Scene};
 
-/// Checks the invariant `address-unique`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct AddressUnique {
     exclusive: Exclusive<ExposedObject>,

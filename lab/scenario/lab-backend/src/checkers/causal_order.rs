@@ -16,7 +16,6 @@ struct Seen {
     needed: BTreeMap<NodeId, u64>,
 }
 
-/// Checks the invariant `causal-order`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct CausalOrder {
     nodes: BTreeMap<NodeId, Seen>,

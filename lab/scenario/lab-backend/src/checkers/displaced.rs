@@ -1,6 +1,7 @@
-//! Tracks the nodes that cannot have detected the loss of a disk, because another node took it
-//! while or just before their I/O was held, or after a fault had cleared their reservation. A hold
-//! in which the disk stays theirs exempts nothing.
+//! Tracks the nodes that cannot have detected the loss of a disk, so that the checkers can exempt
+//! them until they have had time to react. Another node took the disk while or just before their
+//! I/O was held (waited for an unreachable disk), or after a fault had cleared their reservation. A
+//! hold in which the disk stays theirs exempts nothing.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

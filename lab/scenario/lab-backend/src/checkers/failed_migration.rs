@@ -8,7 +8,6 @@ use base::{NodeId, Notice, ProductEvent, ResourceId, ResourceState, StateChangeC
 
 use super::{Change, Checker, Scene};
 
-/// Checks the invariant `failed-migration`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct FailedMigration {
     /// Live migrations that have started and have not been reported as failed, each with the number

@@ -10,7 +10,6 @@ use super::{Change, Checker, Scene};
 /// The time within which a node must stop its service after a write to its local disk has failed.
 const STOP_MAX: Duration = Duration::from_secs(1);
 
-/// Checks the invariant `local-commit`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct LocalCommit {
     failed: BTreeMap<NodeId, Timestamp>,

@@ -5,7 +5,6 @@ use base::{NodeId, ResourceId, ResourceState};
 
 use super::{Change, Checker, Scene};
 
-/// Checks the invariant `no-leaks`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct NoLeaks;
 

@@ -5,7 +5,6 @@ use base::DiskId;
 
 use super::{Change, Checker, Scene};
 
-/// Checks the invariant `no-lost-commit`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct NoLostCommit;
 

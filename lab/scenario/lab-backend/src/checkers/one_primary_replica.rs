@@ -9,7 +9,6 @@ use base::{NodeSet, ResourceId};
 use super::exclusive::{Exclusive, Shared};
 use super::{Change, Checker, Exemptions, Scene};
 
-/// Checks the invariant `one-primary-replica`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct OnePrimaryReplica {
     /// Of each group, its primaries and those of them that have only a lease.

@@ -20,7 +20,6 @@ use super::{Change, Checker, Scene, is_active};
 /// The number of recent tags whose content is stored for comparison.
 const REMEMBERED_MAX: usize = 64;
 
-/// Checks the invariant `replica-tags`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ReplicaTags {
     contents: BTreeMap<PaxosTag, SharedMap<Arc<str>, Values>>,

@@ -20,7 +20,6 @@ struct Promise {
     made: Timestamp,
 }
 
-/// Checks the invariant `reply-truth`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ReplyTruth {
     promises: Vec<Promise>,
@@ -103,6 +102,7 @@ impl ReplyTruth {
 }
 
 fn check(scene: &Scene<'_>, promise: &Promise) -> Result<(), String> {
+    // Another request for the same node may have changed its state.
     let other = |(request, asked): (&RequestId, &crate::checkers::Asked)| {
         *request != promise.request
             && asked.at + EFFECT_MAX >= promise.made

@@ -16,7 +16,6 @@ use super::{Change, Checker, Exempt, Exemptions, Reason, Scene};
 /// A node's report that it holds a disk.
 type Belief = (NodeId, DiskId);
 
-/// Checks the invariant `reservation`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Reservation {
     exempt: Exemptions,

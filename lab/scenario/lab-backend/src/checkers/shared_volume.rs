@@ -6,7 +6,6 @@ use base::{DiskId, NodeId};
 
 use super::{Change, Checker, Scene, is_active};
 
-/// Checks the invariant `shared-volume`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct SharedVolume;
 

@@ -9,7 +9,6 @@ use base::{NodeSet, ResourceId};
 use super::exclusive::{Exclusive, Shared};
 use super::{Change, Checker, Exemptions, Scene};
 
-/// Checks the invariant `single-owner`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct SingleOwner {
     exclusive: Exclusive<ResourceId>,

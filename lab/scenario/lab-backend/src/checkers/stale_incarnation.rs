@@ -10,7 +10,6 @@ use node::NodeSnapshot;
 use super::grace::{Grace, stop_bound};
 use super::{Change, Checker, Scene, is_active};
 
-/// Checks the invariant `stale-incarnation`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct StaleIncarnation {
     grace: Grace,

@@ -14,7 +14,6 @@ use super::deadlines::{Deadline, Deadlines};
 use super::grace::Grace;
 use super::{Change, Checker, Scene, is_active};
 
-/// Checks the invariant `stop-deadline`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct StopDeadline {
     deadlines: Deadlines,

@@ -24,7 +24,6 @@ struct State {
     owners: SharedMap<GroupId, GroupRow>,
 }
 
-/// Checks the invariant `update-order`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct UpdateOrder {
     /// The states, by view and by the number of the last applied update.

@@ -7,7 +7,6 @@ use base::{NodeId, Notice, ViewId};
 
 use super::{Change, Checker, Scene};
 
-/// Checks the invariant `virtual-synchrony`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct VirtualSynchrony {
     /// For each pair of a closed view and its successor: the first node to report its delivered

@@ -15,7 +15,6 @@ use node::NodeSnapshot;
 
 use super::{Change, Checker, Scene, is_active};
 
-/// Checks counts of votes.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Votes {
     /// Nodes whose view has had forced quorum.

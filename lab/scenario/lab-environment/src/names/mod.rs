@@ -129,6 +129,7 @@ pub struct Names {
     published: BTreeMap<ResourceId, String>,
     /// The findings of each name's last health check.
     seen: BTreeMap<ResourceId, Vec<NameEvent>>,
+    // The counter from which DNS messages get their ids.
     next_id: u16,
     /// The active faults, oldest first.
     faults: Vec<(FaultId, DirectoryFault)>,
@@ -194,7 +195,6 @@ impl Names {
         }
     }
 
-    /// Creates the directory for a cluster with this name.
     fn with(
         directory: &Directory,
         cluster: &str,

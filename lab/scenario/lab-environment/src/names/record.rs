@@ -38,7 +38,6 @@ const NOT_CLEANED: u16 = 1259;
 /// other reason.
 const FAILED: u16 = 1196;
 
-/// The result of a registration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Registered {
     /// The value for the network name's property StatusDNS.
@@ -47,7 +46,6 @@ pub(super) struct Registered {
     pub(super) event: Option<NameEvent>,
 }
 
-/// The context of one DNS registration.
 #[derive(Debug)]
 pub(super) struct Registration<'a> {
     pub(super) services: &'a mut dyn Services,

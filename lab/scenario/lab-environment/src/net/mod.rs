@@ -193,7 +193,9 @@ pub struct Networks {
     impaired: Vec<bool>,
     /// Adapters with a link, by network.
     linked: Vec<Stations>,
+    // Whether each network is in a burst of losses.
     bursts: Vec<bool>,
+    // The queues of the links that have a bandwidth limit.
     lines: Lines,
     rng: Rng,
 }

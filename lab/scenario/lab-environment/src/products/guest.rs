@@ -1,5 +1,9 @@
 //! Models the guest of a virtual machine through moves, failures, and a lost or full volume.
 //!
+//! A graceful Offline normally saves the guest, or leaves it running on the target of a live
+//! migration. Any other stop turns it off. A guest that loses its volume waits for its I/O, is then
+//! paused if the release has storage resiliency, and is turned off if the volume stays away.
+//!
 //! Facts: reference section 16.
 
 use std::collections::BTreeMap;

@@ -65,6 +65,8 @@ impl Health {
 fn timeout(of: &SqlServer) -> Option<Duration> {
     match of.failure_condition_level {
         2.. => Some(of.health_check_timeout),
+        // Below level 2 a failover cluster instance has no limit, but an availability group still
+        // fails after five missing reports.
         _ if of.replicas.is_empty() => None,
         _ => Some(of.health_check_timeout / 3 * 5),
     }

@@ -19,7 +19,6 @@ const MOVE_AFTER: Duration = Duration::from_secs(300);
 /// three nodes do not survive the loss of one and then another.
 const FIXED_NODES_MAX: u32 = 4;
 
-/// The votes of one pool.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Votes {
     /// The numbers of the drives that were passed over when the votes last moved.
@@ -40,7 +39,9 @@ pub(super) struct Tally {
 enum Choice {
     /// The emulator's, which ignores what has become of the drives.
     Own,
+    /// The best case: drives that work.
     Sound,
+    /// The worst case: drives that have failed or are absent.
     Lost,
 }
 

@@ -46,6 +46,7 @@ pub(super) struct Primary {
     pub synchronized: Option<NodeSet>,
     /// The secondaries that commits wait for: `synchronized`, plus all that were reported since.
     awaited: NodeSet,
+    // The secondaries in the latest report, which become `synchronized` when it is confirmed.
     reported: NodeSet,
     pub request: Request,
     started: Timestamp,

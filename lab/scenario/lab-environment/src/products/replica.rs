@@ -1,4 +1,9 @@
-//! One replica of an availability group on one node.
+//! One replica of a SQL Server availability group on one node, and whether it may become primary.
+//!
+//! It decides by the group's record in its own node's cluster database. The record allows it if the
+//! group has never had a primary, or an administrator forces a failover to it. Otherwise it must
+//! have every acknowledged write, by a record written since the last ForceQuorum start, and be the
+//! last primary, an automatic failover partner of that one, or the target of a planned failover.
 
 use std::sync::Arc;
 
@@ -15,9 +20,9 @@ use super::log::Log;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Replica {
     pub log: Log,
-    /// The availability group's record as last read from this node's cluster database. The next
-    /// field, `authority`, identifies the ForceQuorum start that the node's cluster descends from.
+    /// The availability group's record as last read from this node's cluster database.
     pub record: ReplicaRecord,
+    /// Identifies the ForceQuorum start that the node's cluster descends from; 0 for none.
     pub authority: u64,
     /// The database that `record` was read from.
     source: Option<Arc<Hive>>,
@@ -35,6 +40,7 @@ pub(super) struct Replica {
     pub awaits_instance: bool,
     /// Its resource has come online since the last update.
     pub starts: bool,
+    /// It has ceased to be primary while its resource still runs, so the next health check fails.
     pub has_lost_lease: bool,
     /// It began its term without all acknowledged writes, which is still to be logged.
     pub lacks_writes: bool,
@@ -63,12 +69,15 @@ impl Replica {
             }
             let authority = snapshot.tag.authority();
             if std::mem::replace(&mut self.authority, authority) != authority {
+                // The node has changed sides, and the primary there may have an earlier term.
                 self.known_term = 0;
             }
         }
         let runs = update.inputs.awake.contains(node) && !update.has(id, node, SqlFault::Stalled);
         self.works = runs && update.is_up(id, node);
         self.lacks_database = update.has(id, node, SqlFault::DatabaseDiskLost);
+        // `None`: the replica is in no failover cluster instance. `Some(None)`: its instance runs
+        // nowhere. `Some(Some(host))`: its instance runs on `host`, and so nowhere else.
         let host = of
             .instances
             .get(&node)

@@ -1,4 +1,5 @@
-//! Collects from the log the past events on which the rules for staying down depend.
+//! Collects from the log the past events on which the rules for staying down depend. A rule is a
+//! documented reason why something does not come back without a fault, such as used-up restarts.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,5 @@
-//! Finds the rule that keeps a role or a resource offline.
+//! Finds the rule that keeps a role or a resource offline: a documented reason, such as the lack of
+//! a possible owner. What is down without a rule is under a fault, on its way back, or a defect.
 
 use base::{GroupId, NodeId, NodeSet, NodeState, ResourceId, ResourceState};
 use lab_backend::backend::Backend;
@@ -70,6 +71,7 @@ impl Roles<'_> {
             return whole(Some(rule));
         }
         let is_plugged = |network| self.world.networks.of(owner.into()).any(|it| it == network);
+        // A resource that only waits for its providers is not listed.
         let first = resources().filter(|(id, it)| {
             !self.runs(*id)
                 && !is_elsewhere(self.model, *id, is_plugged)

@@ -132,7 +132,6 @@ impl Timers {
         self.begun.contains_key(&key)
     }
 
-    /// Returns how long a wait has lasted so far.
     fn lasted(&self, key: Key) -> Option<Duration> {
         self.begun.get(&key).map(|it| self.now.since(it.since))
     }

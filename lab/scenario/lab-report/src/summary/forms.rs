@@ -79,7 +79,6 @@ fn command_group(command: &AdminCommand) -> Option<GroupId> {
     }
 }
 
-/// Returns the resource that a notice is about.
 fn notice_resource(notice: &Notice) -> Option<ResourceId> {
     match *notice {
         Notice::OfResource { resource, .. }

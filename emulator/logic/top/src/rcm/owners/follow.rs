@@ -1,4 +1,4 @@
-//! Guests follow their shared volume to its site (2016 and later).
+//! Virtual machines (guests) follow their shared volume to its site (2016 and later).
 //!
 //! Facts: reference section 16. A minute after a volume has moved to another site, its guests begin
 //! to migrate there live.

@@ -14,6 +14,7 @@ use crate::rcm::model::{GroupSettings, Model, ResourceSettings};
 /// The bytes of each group, and their sum for each owner.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct MemoryUse {
+    // The inputs at the last `take_changed`, which the next call compares with.
     counted: Sources,
     of_groups: BTreeMap<GroupId, (Option<NodeId>, i64)>,
     of_owners: BTreeMap<NodeId, i128>,
@@ -59,7 +60,6 @@ impl MemoryUse {
             .collect()
     }
 
-    /// Records the owner and the bytes of a group.
     pub(super) fn set(&mut self, group: GroupId, owner: Option<NodeId>, bytes: i64) {
         if let Some((Some(owner), bytes)) = self.of_groups.remove(&group) {
             *self.of_owners.entry(owner).or_default() -= i128::from(bytes);

@@ -65,6 +65,8 @@ impl Groups {
         let owner = turn.me();
         let others = self.available(turn, id).difference(full).without(owner);
         let came = self.records.get(&id).map(|record| record.since);
+        // The pause counts from the failed Online for a retry here, and from the group's arrival
+        // for a move. Both wait for the update that records the lack of room (`told`).
         let began = if here { Some(lacking.since) } else { came };
         let Some(at) = began.filter(|_| self.open && lacking.told && (here || !others.is_empty()))
         else {

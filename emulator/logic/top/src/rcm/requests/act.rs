@@ -116,6 +116,8 @@ impl Supervisor {
 
     pub(crate) fn set_wanted(&mut self, id: ResourceId, wanted: bool) {
         if let Some(record) = self.resources.records.get_mut(&id) {
+            // A wanted resource should be online. The command also releases one that is held back
+            // after a failure.
             record.wanted = wanted;
             record.last_try = false;
             record.held &= !wanted;

@@ -1,5 +1,5 @@
-//! Keeps plug-ins and resource DLLs open on every possible owner, so that each is notified of
-//! changes of virtual servers (network names with their groups).
+//! Keeps plug-ins (programs that implement entry points) and resource DLLs open on every possible
+//! owner, so that each is notified of changes of virtual servers (network names with their groups).
 //!
 //! Clauses: PLUG-3. A host is a resource host: the process in which resources run. A host that ends
 //! is started again by the next view, change of configuration or notification. An Open that fails

@@ -41,6 +41,7 @@ pub(crate) struct Volumes {
     flags_source: Option<Arc<Hive>>,
     /// The owner, state and flags of each shared volume, as they were last sent to csvfs.
     told: BTreeMap<DiskId, Role>,
+    // Who waits for each read or write, by the ticket that csvfs got with it.
     requests: BTreeMap<u64, Origin>,
     tickets: u64,
     /// The cluster's disks that were last sent to the partition manager.

@@ -30,7 +30,6 @@ const TIME_STAMPS: [&str; 2] = ["LastDNSUpdateTime", "ResourceData"];
 /// The values of a group that record where it has gone, and from where.
 const PLACEMENT: [&str; 2] = ["/DefaultOwner", "/DrainedFrom"];
 
-/// The cluster's answer to an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Answer {
     Accepted,
@@ -65,7 +64,6 @@ impl Ending {
         })
     }
 
-    /// Removes the values that record where roles were placed.
     fn forget_placement(&mut self) {
         let is_placement = |key: &str| PLACEMENT.iter().any(|it| key.contains(it));
         self.state.retain(|key, _| !is_placement(key));
@@ -125,7 +123,6 @@ impl<'a, 'w> SerialOrders<'a, 'w> {
         }
     }
 
-    /// Returns how many orders were played.
     pub(super) fn played(&self) -> usize {
         self.endings.len()
     }

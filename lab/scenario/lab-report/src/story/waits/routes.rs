@@ -32,6 +32,7 @@ impl Routes {
                 let silence = timers.now.since(last_heard);
                 self.0.insert((node, peer), (timers.now, silence));
             }
+            // The peer is lost on all networks, which is reported as another wait.
             Notice::PeerLost { peer, .. } => self.0.retain(|pair, _| *pair != (node, peer)),
             Notice::InterfaceState {
                 state: InterfaceState::Failed | InterfaceState::Unreachable,
