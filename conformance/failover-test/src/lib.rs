@@ -1,4 +1,4 @@
-//! The failover test: plays a lab file on the user's own roles in a real cluster.
+//! The failover test: plays a lab file, the *plan*, on the user's own roles in a real cluster.
 //!
 //! Start at [`Test`]. It rehearses the scenario in the simulator (`rehearsal`), and translates it
 //! without sending anything (`preview`). [`Test::run`] then plays it through

@@ -1,4 +1,4 @@
-//! Derives what each step has done to each role, from a simulated or a real run.
+//! Derives what each step of a failover test has done to each role, in a simulated or a real run.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -49,6 +49,7 @@ pub(crate) struct Run {
 
 /// A fault or action, with the time up to the next.
 pub(crate) struct Period {
+    // The index of its step in the run.
     pub(crate) row: usize,
     pub(crate) time: Range<Timestamp>,
 }

@@ -1,4 +1,5 @@
-//! Decides whether a plan may be played, and describes what it will do.
+//! Decides whether the *plan* of a failover test, the user's lab file, may be played on a real
+//! cluster, and describes for the user's consent what it is predicted to do.
 
 mod text;
 
@@ -43,6 +44,7 @@ pub struct Preview {
     pub has_failing_action: bool,
     /// Every command, given the predicted owners; those of the rollback come last.
     pub commands: Vec<String>,
+    /// The limits that the real run is held to, such as the roles that it may interrupt.
     #[serde(skip)]
     pub(crate) terms: Terms,
     /// The steps that are no graceful stops, with the nodes that each takes away without notice.

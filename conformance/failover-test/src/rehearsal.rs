@@ -1,4 +1,6 @@
-//! Plays a plan in the simulator, on the cluster as it is now.
+//! Predicts a failover test of a real cluster by playing its *plan*, the user's lab file, in the
+//! simulator. The prediction tells the user beforehand which roles will be interrupted, and a plan
+//! that would leave one down is refused. On Windows it is also shown beside the measured times.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -18,7 +20,8 @@ use crate::measure::Run;
 const BOUNDARY: &str = "the plan begins";
 
 /// Returns the lab to play on the cluster, and the steps that bring a simulation of it into its
-/// present state.
+/// present state. `fresh` is the cluster as imported just now, which Pacemaker cannot be. It
+/// replaces the plan's own description of the cluster, which may be out of date.
 pub(crate) fn compose(plan: &Lab, fresh: Option<&Model>) -> Result<(Lab, Vec<Step>), String> {
     let is_setup = |it: &Step| it.name.as_deref() == Some(SETUP_STEP);
     let mut lab = plan.clone();
@@ -72,7 +75,8 @@ fn add_shares(plan: &Lab, lab: &mut Lab) {
     }
 }
 
-/// Returns the prediction. Without `setup`, roles and nodes are given their real states first.
+/// Returns the prediction for the lab of `binding`, which maps its objects to the real ones. If
+/// `setup` is empty, roles are first moved to their real owners, and paused nodes are paused.
 pub(crate) fn play(binding: &Binding, mut setup: Vec<Step>) -> Result<Run, String> {
     let mut lab = binding.lab.clone();
     let step = |name: &str, kind| Step {
@@ -105,7 +109,9 @@ pub(crate) fn play(binding: &Binding, mut setup: Vec<Step>) -> Result<Run, Strin
         ))
         .chain([end])
         .collect();
+    // The prediction has to cover every step, also those after one that fails.
     lab.stops_at_failure = false;
+    // The simulator does not run the user's commands.
     lab.workloads.retain(|it| it.commands.is_none());
     simulate(lab)
 }

@@ -77,7 +77,6 @@ pub(crate) struct Real {
     recordings: Recordings,
     faults: Faults,
     checks: PollChecks,
-    /// The deadline of the run.
     deadline: Option<Timestamp>,
     /// Whether the case has taken nodes or links away from a healthy cluster.
     has_disturbed: bool,
@@ -118,6 +117,7 @@ impl Real {
     }
 
     fn now(&self) -> Duration {
+        // `speed` is above 1 only if a lab with faster clocks stands in for the cluster.
         self.clock.since(self.began) * self.script.survey.file.speed
     }
 

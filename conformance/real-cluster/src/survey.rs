@@ -147,7 +147,6 @@ fn take(cluster: &mut Cluster, paused: Paused) -> (Vec<Requirement>, Option<Surv
     (findings, survey)
 }
 
-/// A member's status report and configuration.
 struct MemberReport {
     id: u32,
     member: Member,

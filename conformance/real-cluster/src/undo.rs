@@ -292,6 +292,7 @@ pub(crate) fn in_order(written: Vec<RemoteOperation>) -> Vec<RemoteOperation> {
             owed.insert(0, operation);
         }
     }
+    // Power comes first, then the end of partitions, then what has to run on a given node.
     owed.sort_by_key(|it| {
         (
             is_last(it),

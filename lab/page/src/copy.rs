@@ -1,5 +1,5 @@
-//! Writes a lab file that repeats a run: the original lab, with a scenario of the run's faults and
-//! operations at their times.
+//! Writes the *copy* of a run, a lab file that repeats it: the original lab, with a scenario of the
+//! run's faults and operations at their times.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Observes who holds the disks and the witness share.
+//! Observes who holds the disks and the witness share, for the page's drawing of the cluster.
 
 use std::collections::BTreeMap;
 

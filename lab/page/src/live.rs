@@ -39,7 +39,7 @@ pub struct News {
 }
 
 impl RecentFrames {
-    /// Returns an empty reel. That of a ticket records only what an administrator can see.
+    /// Returns an empty recording. That of a ticket has only what an administrator can see.
     #[must_use]
     pub fn of(lab: &Lab) -> Self {
         Self {

@@ -25,7 +25,6 @@ use crate::task::Outcome;
 use crate::topology::{FormerRoles, Topology};
 use crate::{copy, length};
 
-/// Version of the document.
 const VERSION: u32 = 1;
 /// The maximum number of frames. A longer recording is cut short, to limit the page's memory.
 const FRAMES_MAX: usize = 20_000;
@@ -245,7 +244,9 @@ pub struct Recorder {
     is_live: bool,
     /// Whether faults and their reasons are left out, as in a ticket.
     hides_causes: bool,
+    // How many entries of the log were read.
     heard: usize,
+    // The world's counter of changes at the last look.
     seen: Option<u64>,
     pub(crate) scenery: Scenery,
     properties: Properties,

@@ -125,7 +125,6 @@ pub struct Changes {
     /// Whether each disk is unreachable from all nodes.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     dead: BTreeMap<String, bool>,
-    /// The network faults.
     #[serde(rename = "wounds", skip_serializing_if = "Option::is_none")]
     network_faults: Option<NetworkFaults>,
     /// Members, witness and the states of networks.

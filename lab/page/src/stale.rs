@@ -1,4 +1,4 @@
-//! Finds the groups that the recorder has to look at again.
+//! Finds the groups whose *scene*, the state that the page draws, has to be computed again.
 //!
 //! Most changes of a lab concern one group, and looking at all of several hundred costs many times
 //! as much as simulating the change. So this compares the inputs of a group's scene.

@@ -14,7 +14,6 @@ use top::rcm::ResourceParameters;
 /// The objects of a lab that the page draws.
 #[derive(Debug, Serialize)]
 pub struct Topology {
-    /// The name of the cluster.
     cluster: String,
     sites: Vec<Site>,
     networks: Vec<Network>,
@@ -95,9 +94,7 @@ struct Group {
     /// Its number, which a new name leaves as it is.
     id: u16,
     name: String,
-    /// Whether it is the core group.
     core: bool,
-    /// The property Priority.
     priority: u32,
     /// Bytes of memory that it needs on its node.
     memory: u64,

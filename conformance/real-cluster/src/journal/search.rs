@@ -310,6 +310,8 @@ fn shares_a_host(written: &Identity, file: &RealCluster) -> bool {
 }
 
 fn by_identity(written: &Identity, now: &Identity, file: &RealCluster) -> Owner {
+    // The ids must be equal, or without them the names, and so must the name of a node. An address
+    // or host in common then tells the cluster from another that is named alike.
     let has_ids = !written.id.is_empty() && !now.id.is_empty();
     let is_alike = match has_ids {
         true => written.id == now.id,

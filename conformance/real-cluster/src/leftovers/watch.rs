@@ -1,4 +1,5 @@
-//! The supervisor of `gc`, which has polls and no clients.
+//! Polls a real cluster while `looksalive gc` rolls back what a failover test has left behind, and
+//! tells whether the user's services run again. Unlike the test, `gc` has no clients to ask.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -93,6 +94,7 @@ impl Supervisor for Watch<'_> {
     }
 
     fn end(&mut self, result: &Result<String, Error>) {
+        // The entry in the ledger keeps the rollback from moving the role to that node again.
         let roles = self.polls.cluster().into_iter().flat_map(|it| &it.groups);
         let failed =
             roles.filter(|it| it.state == State::Failed && self.services.contains_key(&it.name));

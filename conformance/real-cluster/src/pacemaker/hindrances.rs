@@ -4,7 +4,6 @@ use super::clones::primitive;
 use super::status::Element;
 use crate::look::Hindrance;
 
-/// Pacemaker's number for INFINITY.
 const INFINITY: u32 = 1_000_000;
 
 pub(super) fn all(elements: &[Element]) -> Vec<Hindrance> {

@@ -24,6 +24,7 @@ pub struct Binding {
     /// The ids of its objects.
     pub plan: Plan,
     pub(super) survey: Arc<Survey>,
+    // The states of nodes, roles and resources before the test.
     pub(super) found: Look,
     pub(super) members: BTreeMap<NodeId, Member>,
     pub(super) roles: BTreeMap<GroupId, Role>,

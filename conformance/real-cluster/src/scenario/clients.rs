@@ -30,7 +30,6 @@ pub(super) struct Client {
     unexplained: Option<(Timestamp, Timestamp)>,
 }
 
-/// The clients by their names.
 #[derive(Debug, Default)]
 pub(super) struct Clients(BTreeMap<String, Client>);
 
@@ -115,6 +114,8 @@ impl RealTarget<'_> {
                 return;
             }
             let what = format!("workload {name} had no answer");
+            // The cluster is blamed only if the silence began, or went on, well after this machine
+            // last had trouble reaching a node.
             if troubled_at + GRACE < since || troubled_at + GRACE / 2 < client.failed_at {
                 client
                     .roles

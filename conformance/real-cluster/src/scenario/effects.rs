@@ -1,4 +1,5 @@
-//! What the polls must show after a step.
+//! The effects that the *job* (the commands) of a step of a failover test must have, and their
+//! checks against the latest polls of the real cluster.
 
 use base::{GroupId, NodeSet, Timestamp};
 use lab_file::model::Selector;
@@ -8,7 +9,6 @@ use super::RealTarget;
 use crate::look::{Held, Look};
 use crate::states::{AdapterState, NodeStatus, State};
 
-/// An effect of a job.
 #[derive(Debug, Clone)]
 pub(super) enum Effect {
     /// The role is on one of these nodes, and has not failed there.

@@ -1,4 +1,6 @@
-//! Keeps the ledger to the changes that are the test's own, and sums a run up.
+//! Keeps the *ledger*, the list of what a rollback has to undo, to a failover test's own changes,
+//! and sums the run up. The *supervisor* is the part of the test that watches the cluster
+//! throughout, and ends the run at anything that no step explains.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

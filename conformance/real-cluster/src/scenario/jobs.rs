@@ -1,5 +1,5 @@
-//! Sends the commands of jobs, one job after the other and through the ledger, and verifies that
-//! faults are in effect.
+//! Sends the commands of *jobs*, each of which is one step of a failover test, one job after the
+//! other, and verifies that faults are in effect. The undo of a command is written down first.
 //!
 //! Commands are not waited for, because the caller polls and drives clients meanwhile. Only the
 //! short probes that verify a fault are.
@@ -52,6 +52,7 @@ struct Running {
     stage: Stage,
     /// The time at which the stage is given up.
     limit: Timestamp,
+    // An error that ends the job once no answer of its batch is missing.
     setback: Option<Error>,
     warnings: Vec<String>,
 }

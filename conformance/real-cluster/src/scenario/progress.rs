@@ -1,4 +1,5 @@
-//! Begins the jobs of steps, awaits their effects, and decides how each has ended.
+//! Begins the *job* (the commands) of each step of a failover test, waits until polls of the real
+//! cluster show its effects, and decides whether the step has passed, failed or is inconclusive.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -25,7 +26,9 @@ pub(super) struct Underway {
     pub(super) job: Job,
     began: Timestamp,
     heal_after: Option<Duration>,
+    // When its commands ended, and how.
     ended: Option<(Timestamp, Result<(), Error>)>,
+    // Whether it was sent a second time, after neither an answer nor an effect.
     is_repeated: bool,
 }
 
@@ -46,7 +49,6 @@ impl Awaited {
     }
 }
 
-/// The progress of the steps of a run.
 #[derive(Debug, Default)]
 pub(super) struct Progress {
     pub(super) underway: BTreeMap<usize, Underway>,
@@ -333,6 +335,9 @@ impl RealTarget<'_> {
     }
 
     fn outcome(&self, it: &Underway) -> Option<Truth> {
+        // A request, such as a move, fails if the cluster refuses it or comes to rest without its
+        // effect. A fault only has to take effect. A command that did not get through is
+        // inconclusive, and `None` means that the result is not known yet.
         let (ended_at, answer) = it.ended.as_ref()?;
         let refusal = match answer {
             Ok(()) => None,

@@ -39,6 +39,7 @@ pub(super) enum Obstacle {
     /// The health of the storage has yet to be read.
     Storage,
     Repair(String),
+    /// A restarted role has yet to run on this node long enough for a health check.
     Stay(String, String),
     /// A client has had no answer just now, or the reason for its silence is not known yet.
     Client(String),

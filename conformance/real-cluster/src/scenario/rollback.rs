@@ -181,6 +181,7 @@ impl Supervisor for Supervised<'_, '_> {
 
 impl RealTarget<'_> {
     fn is_busy(&self, end: Timestamp) -> bool {
+        // A command or restart is waited for until `end`, unless the rollback is needed now.
         let mut awaited = self.progress.awaited.iter();
         let is_busy = !self.jobs.is_idle() || awaited.any(|it| it.is_for_restart());
         let expected = self.binding.plan.all().difference(self.planned.leaving);

@@ -33,7 +33,7 @@ pub struct Job {
     /// The nodes that it takes out of the cluster without notice.
     pub lost: NodeSet,
     pub(super) operations: Vec<RemoteOperation>,
-    /// The operations that the user's own means stand for.
+    /// The operations that the user's own *means*, the command or instruction in `by`, stand for.
     pub(super) replaced: Vec<RemoteOperation>,
     pub(super) effects: Vec<Effect>,
     /// The nodes that it names.
@@ -139,7 +139,6 @@ impl Job {
     }
 }
 
-/// A fault that is in force.
 #[derive(Clone, Debug)]
 struct StandingFault {
     /// The id of the step that has injected it.
@@ -152,6 +151,7 @@ struct StandingFault {
 pub struct Translator<'b> {
     binding: &'b Binding,
     owners: Owners,
+    // The number of partitions so far, which names their firewall rules.
     partitions: u32,
     /// The faults in force, each with the id of its step.
     standing: Vec<StandingFault>,

@@ -35,7 +35,7 @@ struct Commanded {
     until: Timestamp,
 }
 
-/// What the steps so far explain.
+/// What the steps so far explain. A limit is `Timestamp::NEVER` until the cluster is calm again.
 #[derive(Debug, Default)]
 pub(super) struct Planned {
     /// Whether the cluster has yet to become calm after a fault.
@@ -108,7 +108,6 @@ impl Planned {
         }
     }
 
-    /// Learns that the polls show an effect.
     pub(super) fn note_shown(&mut self, effect: &Effect) {
         self.note_verified(effect);
         if let Effect::Back(nodes) = effect {

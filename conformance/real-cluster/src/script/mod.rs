@@ -35,6 +35,7 @@ pub(crate) struct Script {
     networks: Vec<String>,
     /// The operations that end the active faults, each with its due time if the fault is timed.
     standing: Vec<(Option<Duration>, RemoteOperation)>,
+    // The number of partitions so far, which names their firewall rules.
     rules: u32,
     /// The resources that were created to record their calls, each with its `group/resource` path
     /// in the case.

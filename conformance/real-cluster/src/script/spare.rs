@@ -1,4 +1,5 @@
-//! Gives the cases on built-in types the spare address, name and disk of the subject file.
+//! Builds and damages the role with which conformance cases test Windows' own resource types. Its
+//! address, name and disk are *spares*, which the user names in the cluster's description.
 
 use conformance::{Observation, Refusal};
 use lab_file::model::{Lab, Resource, ResourceKind, Selector};

@@ -126,6 +126,9 @@ impl Restoration {
         supervisor: &mut dyn Supervisor,
         are_nodes_back: bool,
     ) -> Result<bool, Error> {
+        // Roles that are down come first, and only they get a command before the nodes are back. On
+        // Pacemaker, `calm` is the state that it would reach by itself, and a role that is about to
+        // change is waited for.
         let look = supervisor.look_at_cluster()?.ok_or_else(no_member)?;
         let failures = supervisor.guarded().failures()?;
         let is_pacemaker = is_pacemaker(supervisor);

@@ -102,7 +102,6 @@ pub(crate) struct Part {
     pub(crate) nodes: Vec<String>,
     /// The name of the affected network, site, array or role.
     pub(crate) object: String,
-    /// Whether the site is a rack.
     is_rack: bool,
 }
 
@@ -263,6 +262,7 @@ fn pairs(parts: &[Part]) -> Vec<Failure> {
             .enumerate()
             .filter(|(_, second)| second.kind != FailureKind::Drain && !first.covers(second))
         {
+            // Failures at the same time are listed in one order only, and a drain is never second.
             let is_new = first.kind == FailureKind::Drain || (one < other && !second.covers(first));
             let orders = is_new
                 .then_some(Timing::Together)

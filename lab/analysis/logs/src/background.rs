@@ -1,4 +1,5 @@
-//! Finds the errors that recur all the time, which explain no single failure.
+//! Finds the errors that recur all the time, which explain no single failure. Errors count as the
+//! same if they have one *shape*: the same event, subject, code and words without digits.
 
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -11,7 +12,6 @@ use crate::{Fact, Time};
 /// After this many rows of one shape, one is kept every [`SAMPLE_GAP`] seconds.
 const KEPT_IN_FULL: u64 = 200;
 const SAMPLE_GAP: f64 = 600.0;
-/// The maximum number of shapes that are counted.
 const SHAPES_MAX: usize = 100_000;
 /// A longer pause, in seconds, ends a series. Hourly errors are still one.
 const PAUSE_MAX: i64 = 3_900;

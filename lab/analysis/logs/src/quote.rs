@@ -1,4 +1,4 @@
-//! The original text of a row, and the reason that it states.
+//! The original text of a row (a log line or event), and the reason that it states.
 
 use crate::wording::DllRow;
 use crate::{Code, Event, Level, Provider};

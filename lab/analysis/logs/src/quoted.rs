@@ -16,7 +16,6 @@ const MARKS: [(char, &[char]); 8] = [
     ('「', &['」']),
     ('『', &['』']),
 ];
-/// The maximum number of quoted parts that are read.
 const PARTS_MAX: usize = 16;
 /// The values of events that are the names of objects.
 #[rustfmt::skip]

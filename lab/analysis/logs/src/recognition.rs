@@ -1,5 +1,5 @@
-//! Recognises the fact that a record states: by a key phrase, by its event number, or as an error
-//! of the object that it names.
+//! Recognises the fact that a record (a log line or event) states: by a key phrase, by its event
+//! number, or as an error of the object that it names.
 
 use crate::pattern::{Values, slot};
 use crate::record::{Form, Record};
@@ -28,6 +28,7 @@ pub(crate) struct Statement<'r> {
     /// The program that has logged it, by the record or else by its wording.
     pub(crate) provider: Provider,
     pub(crate) entry: Option<&'static Event>,
+    // The subject, the object, the role and the detail, in that order.
     pub(crate) values: Values<'r>,
     pub(crate) code: Option<Code>,
 }

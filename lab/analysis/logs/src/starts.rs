@@ -12,6 +12,8 @@ const AFTERMATH: i64 = 2;
 /// Sets [`Quote::is_in_good_start`](crate::Quote::is_in_good_start) in `facts`, which are in order
 /// of time.
 pub(crate) fn mark(facts: &mut [Fact]) {
+    // For each resource: the time of its last failure, and its errors since. An error's *shape* is
+    // a hash that is equal for errors that differ only in their numbers.
     let mut since_failure = BTreeMap::<&Name, (Option<Time>, Vec<(Time, u64)>)>::new();
     let mut harmless = BTreeSet::new();
     for fact in facts.iter() {

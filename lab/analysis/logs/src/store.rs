@@ -102,14 +102,17 @@ pub(crate) struct Store {
     pub(crate) build: Option<u32>,
     /// The number of facts that were recognised and not kept.
     pub(crate) dropped: usize,
+    // The interned names and values.
     values: BTreeSet<Name>,
     value_bytes: usize,
     quote_bytes: usize,
+    // Which texts may have a key phrase, so that the others are not searched.
     keys: KeyCache,
     /// The resources that have logged an error, and no successful step since.
     erring: Vec<Name>,
     pub(crate) shapes: Shapes,
     pub(crate) ignores_phrases: bool,
+    // The last lines as they were written, from which names get their original spelling.
     pub(crate) written: Written,
 }
 

@@ -1,4 +1,5 @@
-//! Reads from the wording of any row what it is about, and whether it reports a failure.
+//! Reads from the words of a row (a log line or event) its subject, and whether it reports a
+//! failure.
 
 use base::restype::ResourceKind;
 

@@ -1,4 +1,4 @@
-//! Describes the findings that follow from the first one of an incident.
+//! Words the findings (conclusions from log entries) that follow from the first of an incident.
 
 use std::collections::BTreeSet;
 
@@ -8,7 +8,6 @@ use crate::Class;
 use crate::finding::{BurstFinding, and, sentence};
 use crate::objects::stem;
 
-/// The maximum number of consequences that an incident lists.
 const CONSEQUENCES_MAX: usize = 6;
 
 /// Returns the role or resource that has failed, and the error with which it has.

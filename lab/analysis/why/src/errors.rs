@@ -1,4 +1,5 @@
-//! Findings about the errors that belong to no failure in the rows.
+//! Reports the errors in a cluster's logs that belong to no failure, and words the answer for logs
+//! in which nothing has failed. A *row* is a log entry, and a *finding* a conclusion from rows.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -86,6 +87,7 @@ pub(crate) fn findings<'a>(
             .facts
             .iter()
             .any(|it| it.kind == Kind::NodeJoined || is_online(it));
+        // Whether the findings so far will do, without one that says that nothing has failed.
         let has_answer = known.iter().chain(&found).any(|it| {
             !it.is_notice || !has_success || it.rows().any(|it| it.kind == Kind::OtherError)
         });

@@ -7,7 +7,6 @@ use logs::{Fact, Kind, Logs, Recurrence, Time};
 use crate::Row;
 use crate::resources::{fails_while_online, is_sql_server};
 
-/// The maximum number of rows in a timeline.
 const ROWS_MAX: usize = 60;
 /// The maximum number of rows that are examined for a timeline.
 const CANDIDATES_MAX: usize = 20_000;

@@ -1,5 +1,5 @@
-//! Assigns subnets and addresses. The cluster and each role get an address on every client subnet
-//! that has nodes.
+//! Assigns subnets and addresses in a lab file that the page edits. The cluster and each role get
+//! an address on every client subnet that has nodes.
 
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;

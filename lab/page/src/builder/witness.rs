@@ -1,4 +1,4 @@
-//! Changing the witness, with the disk or endpoint that it needs.
+//! Changes the witness in a lab file that the page edits, with the disk or endpoint that it needs.
 
 use super::{Done, Draft, Kind};
 

@@ -1,5 +1,5 @@
-//! Keeps a few simulated labs between requests, so that a request goes on from the latest state of
-//! its history that was played before.
+//! Keeps a few simulated labs between requests. Each request of the page has the user's whole
+//! *history* of actions, and goes on from the latest state of it that was played before.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -50,6 +50,7 @@ impl Kept {
         let fits = |it: &&Replay| {
             let done = it.done.len();
             let next = request.acts.get(it.done.len());
+            // A simulation cannot go back, so it must not be past the point that is asked for next.
             let is_in_time = match next.map_or(moment, |act| act.at) {
                 Some(at) => done == 0 || millis(it.session.world().now()) <= at,
                 None => !it.is_advanced,

@@ -1,4 +1,4 @@
-//! Decides what a rollback does with one role.
+//! Decides whether the rollback of a failover test moves one role back, starts it, or leaves it.
 
 use std::time::Duration;
 
@@ -49,8 +49,11 @@ pub(super) struct Entry {
     sent_from: Option<String>,
     /// Whether it has had its one move, or may have.
     pub(super) has_moved: bool,
+    // Whether it gave service when its move was sent.
     ran_before_move: bool,
+    // Whether it has had its command on the node that it is on.
     was_started: bool,
+    // The number of its commands that have ended in an error.
     attempts: u32,
     pub(super) next_attempt: Timestamp,
     /// The error of the last command for it.
@@ -183,6 +186,9 @@ impl Entry {
         if role.state.is_pending() || role.state == State::Unmonitored {
             return Err(Status::Open);
         }
+        // The role moves once, to the owner that it was found with, if that is up and the role has
+        // not failed there. Failing that, a role that is down on an unfit node goes to one on which
+        // it has worked. Without a move it gets its states where it is.
         let has_states = self.runs(look) && !self.offline.iter().any(|it| look.is_online(name, it));
         let is_fit =
             |node: &&String| look.state_of(node) == NodeStatus::Up && !self.has_failed_on(node);

@@ -1,5 +1,5 @@
-//! Gives the copy the state that a listing lacks: forced quorum, the history of the replicas of
-//! availability groups, and the direction of replicated disks.
+//! Gives the simulated copy of a cluster, on which repairs are tried, what a listing lacks: forced
+//! quorum, the history of availability groups, and the direction of replicated disks.
 
 use admin_api::StartOption;
 use base::{DiskId, NodeSet};
@@ -149,8 +149,8 @@ impl DamagedCopy<'_> {
         Some((lun, id))
     }
 
-    /// Returns whether the copy replicates the disks of a turn, and has its node at their
-    /// destination.
+    /// Returns whether the copy replicates the disks of a *turn* (a reversal of their replication),
+    /// and has its node at their destination.
     #[must_use]
     pub fn can_turn(&self, turn: &ReplicationReversal) -> bool {
         let world = self.session.world();

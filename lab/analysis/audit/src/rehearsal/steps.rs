@@ -92,7 +92,6 @@ impl<'a> Scene<'a> {
         drains.chain(stops).collect()
     }
 
-    /// Returns the steps of the fault.
     pub(super) fn fault(&self) -> Result<Vec<Step>, Error> {
         let (inside, outside) = self.sides()?;
         let nodes = Selector::of_names(inside.iter().map(|node| &node.name));

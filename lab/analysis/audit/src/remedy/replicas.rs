@@ -126,6 +126,7 @@ impl<'a> Search<'a> {
         let is_automatic = |of: &ResourceInfo, node| {
             replica(of, node).is_some_and(|it| it.automatic && it.synchronous)
         };
+        // Of the members that are no automatic partner yet, the easiest to change is chosen.
         let obstacle = |node: &'a String| match replica(group, node) {
             _ if is_automatic(played, node) && is_automatic(played, primary) => None,
             _ if is_in_instance(node) => None,

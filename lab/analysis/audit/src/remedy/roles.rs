@@ -12,7 +12,6 @@ use super::{Change, Remedy, Search, for_roles, is, remedy, string};
 use crate::step;
 use crate::step::Step;
 
-/// A role with its resources.
 type Resources<'a> = (&'a String, Vec<&'a ResourceInfo>);
 
 impl<'a> Search<'a> {

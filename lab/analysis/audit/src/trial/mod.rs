@@ -269,7 +269,6 @@ pub(crate) fn perform(session: &mut Session, step: &Step) -> Result<Option<Strin
     Ok(refusal)
 }
 
-/// One simulation run of a failure.
 struct FailureRun<'a> {
     baseline: &'a Baseline,
     session: Session,

@@ -1,5 +1,6 @@
 //! Finds the facts that the PowerShell listings of a cluster lack, and records each as an
-//! *unknown*. The model assumes an unknown's worst value if its caller has asked for that.
+//! *unknown*. The model assumes an unknown's worst value if its caller has asked for that. An
+//! unknown is *doubtful* if the input should have had it, or if it has no usual value.
 //!
 //! Gaps in memory, files and locations are found in the modules that model those.
 

@@ -92,6 +92,8 @@ impl Model {
         volumes: &[usize],
         expects_files: bool,
     ) {
+        // A guest with a file on a local disk may run only on its owner, as may one whose files are
+        // not known if the worst case was asked for. Any other gets its shared volume, if any.
         let all = &self.snapshot.resources;
         let machine = &all[at];
         let group = all[at].group.clone();

@@ -36,7 +36,6 @@ pub(super) struct Partner {
     pub computers: Option<[String; 2]>,
 }
 
-/// Returns the listed replication groups.
 pub(super) fn all(inventory: &Inventory) -> Result<Vec<ReplicationGroup>, Problem> {
     let pairs = inventory.all(Kind::Partnership);
     let group = |row: &Record| {

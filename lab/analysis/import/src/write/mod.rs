@@ -1,4 +1,4 @@
-//! Writes a model as a lab file.
+//! Writes the model of a real cluster, as imported from its listings, as a lab file.
 
 mod keys;
 mod roles;

@@ -382,7 +382,6 @@ impl Model {
     }
 }
 
-/// Returns the claims that these nodes are in their listed states.
 pub(super) fn in_listed_states<'a>(nodes: impl Iterator<Item = &'a NodeInfo>) -> Vec<Yaml> {
     let mut by_state = BTreeMap::<_, Vec<_>>::new();
     nodes.for_each(|it| by_state.entry(it.state.label()).or_default().push(&it.name));

@@ -149,6 +149,8 @@ impl Code {
                         .ok()
                         .and_then(Self::of)
                 }
+                // A number is a code if the words around it say so, or if it has the top bit of a
+                // failing HRESULT or NTSTATUS.
                 None => Self::parse(word).filter(|it| {
                     is_outcome
                         || is_labelled

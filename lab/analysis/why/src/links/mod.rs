@@ -1,5 +1,6 @@
-//! Decides whether one finding explains another. That takes an owner, a dependency, a volume or
-//! quorum; time alone links nothing.
+//! Decides whether one *finding* (a conclusion from related rows, or log entries) explains another,
+//! which then joins its incident. That takes an owner, a dependency, a volume or quorum; time alone
+//! links nothing.
 
 mod nodes;
 
@@ -118,6 +119,8 @@ impl<'l, 'a> Link<'l, 'a> {
             C::Resource | C::Witness | C::Online | C::Failure | C::Offline | C::Move | C::Error
         );
         let is_local = may_share_node(self.origin, self.row);
+        // The first arm that fits decides. Only lost quorum explains the loss of a node, and only a
+        // failed witness an exceeded threshold. Requested moves have the class `None`.
         match (self.cause.class, self.effect.class) {
             _ if self.cause.is_notice => false,
             _ if self.is_passed_by_start() => false,

@@ -1,4 +1,5 @@
-//! The links from a lost node, lost quorum or a failed adapter to what follows from it.
+//! Decides whether a finding (a conclusion from rows, or log entries), the *effect*, follows from a
+//! *cause* that is a lost node, lost quorum or a failed adapter.
 
 use logs::{Fact, Kind, Time};
 

@@ -40,6 +40,7 @@ pub(crate) fn heartbeat_threshold(facts: &[Fact]) -> Option<u64> {
         .and_then(|it| it.detail.as_ref()?.parse().ok());
     stated.or_else(|| {
         let (warning, gap) = warning_gap(facts)?;
+        // The warning comes after two heartbeats, or else after two fifths of the threshold.
         let threshold = if is_at_two(warning) {
             gap + 2.0
         } else {
@@ -106,6 +107,7 @@ impl<'a> Burst<'a> {
         // The side that has lost the fewest nodes is the larger one.
         let mut lost: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
         reports().for_each(|it| lost.entry(&it.node).or_default().extend(subjects(it)));
+        // This row's writer is the node that is believed; the quorum witness is not meant.
         let witness = reports().min_by_key(|it| (losers.contains(&it.node), lost[&it.node].len()));
         let is_other = |fact: &Fact| {
             let witness = witness.and_then(|it| it.node.as_deref());
@@ -120,6 +122,7 @@ impl<'a> Burst<'a> {
         let start = match warning_gap(all()) {
             Some((warning, _)) if is_at_two(warning) => warning.at.plus(-2),
             Some((warning, gap)) => {
+                // Two fifths of the threshold pass before the warning, and three after it.
                 let missed = Duration::from_secs_f64(gap / 1.5).as_millis();
                 Time(warning.at.0 - i64::try_from(missed).unwrap_or(0))
             }

@@ -1,4 +1,5 @@
-//! Explains a lost node by its own rows about the end of Windows or of its cluster service.
+//! Explains a lost node by its own rows (log entries) about the end of Windows or of its cluster
+//! service. Each rule takes a *burst* of related rows, and returns a finding if it applies.
 
 use audit::Fault;
 use logs::{CodeKind, Fact, Kind};

@@ -1,5 +1,5 @@
 //! Finds the roles that an incident took down, and for how long, from the rows (entries) of the
-//! logs.
+//! logs. `root` is the finding with which the incident began.
 
 mod role;
 mod stopped;

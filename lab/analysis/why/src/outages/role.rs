@@ -1,4 +1,4 @@
-//! Follows one role through the rows of an incident.
+//! Follows one role through the rows (log entries) of an incident, to find when it was down.
 
 use std::collections::BTreeSet;
 

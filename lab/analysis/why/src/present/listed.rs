@@ -1,4 +1,5 @@
-//! Finds what is down in the listing of a cluster.
+//! Finds what is down in the *listing* of a cluster, the PowerShell output that describes it, and
+//! matches that with what is down at the end of the logs.
 
 use std::collections::BTreeMap;
 

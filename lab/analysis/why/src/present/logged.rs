@@ -1,4 +1,5 @@
-//! Finds what the logs leave down at their end.
+//! Finds the nodes, roles, volumes and witness that are still down at the end of a cluster's logs.
+//! A *row* is a log entry. A *whole* log, unlike an extract, would have the row of their return.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,7 +26,9 @@ pub(super) const NODES_MAX: u8 = 64;
 pub(super) struct Scene<'a> {
     pub(super) logs: &'a Logs,
     pub(super) incidents: &'a [Incident],
+    // When each node last was a member.
     pub(super) members: &'a Membership<'a>,
+    // Which nodes were members together, and which have a log.
     pub(super) past: &'a Past<'a>,
 }
 
@@ -189,7 +192,6 @@ impl<'a> Scene<'a> {
             .filter(|it| !self.members.has_after(node, it.at))
     }
 
-    /// Returns the last outage of each role.
     fn last_outages(&self) -> BTreeMap<&'a str, LastOutage<'a>> {
         let mut last: BTreeMap<&str, LastOutage<'_>> = BTreeMap::new();
         // An exceeded threshold only follows from the failures before it, so those are seen first.
@@ -369,6 +371,7 @@ impl<'a> Scene<'a> {
             _ => is_online(it).then_some(((), true)),
         });
         let row = open.into_values().next()?;
+        // A node that loses quorum at that time may only have lost the witness to the other side.
         let is_lost_race = self
             .logs
             .between(row.at.plus(-LINGERS), row.at.plus(4 * LINGERS))

@@ -1,4 +1,5 @@
-//! Follows which nodes were members together, and so whose cluster database is the newest.
+//! Follows through the rows (log entries) which nodes were members together, and so whose cluster
+//! database is the newest. That node is the best one to force quorum on.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! Finds the replicated disks whose source is lost, and the step that turns their replication.
+//! Finds replicated disks whose source is lost, and the step by which the other copy takes over.
 
 use std::collections::BTreeMap;
 
@@ -23,7 +23,6 @@ struct Copies {
     source: Vec<String>,
     /// The nodes of the other copy; without any, all other nodes.
     destination: Vec<String>,
-    /// The replication group of the source.
     source_group: Option<String>,
     destination_group: Option<String>,
     is_synchronous: Option<bool>,

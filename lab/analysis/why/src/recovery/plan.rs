@@ -1,4 +1,6 @@
-//! Chooses the steps that start what is down: nodes, then the witness, volumes, roles and replicas.
+//! Chooses the steps that `looksalive why` proposes to start what is down: nodes, then the witness,
+//! volumes, roles and replicas. The *copy* is the simulated cluster on which they are then tried,
+//! and a step's `doubt` says why that trial would show nothing.
 
 use std::collections::BTreeSet;
 

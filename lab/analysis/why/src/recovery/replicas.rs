@@ -1,5 +1,5 @@
-//! Finds which writes each replica of an availability group has, from where the group was online
-//! and which nodes were members with its primary.
+//! Ranks the replicas of an availability group by the writes that a forced failover to each loses,
+//! from where the logs show the group online and which nodes were members with its primary.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};

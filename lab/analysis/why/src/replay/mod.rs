@@ -18,7 +18,6 @@ use assumed::Assumed;
 
 pub use milestones::Milestone;
 
-/// The maximum number of incidents that are replayed.
 const REPLAYED_MAX: usize = 5;
 /// The seconds by which a pause is assumed to exceed its timeout if the rows do not show its end.
 const PAUSE_MARGIN: u64 = 5;
