@@ -1,4 +1,4 @@
-//! Measures the load of this computer while a lab runs.
+//! Measures the load of this computer while a lab runs, which may explain a failure in the report.
 //!
 //! A late timer shows that the lab's own process was starved or suspended. Containers are scheduled
 //! separately and can starve while that timer is on time, so the kernel's CPU pressure is read too.

@@ -234,9 +234,11 @@ struct Processes {
     program: PathBuf,
     programs: Programs,
 
+    // The process that keeps the machine's namespaces alive.
     holder: Option<Holder>,
+    // The layers over this computer's files that keep the machine's writes private.
     overlays: Option<Overlays>,
-    /// It comes after the holder, which must end first.
+    /// Keeps the overlays of a kept lab. It comes after the holder, which must end first.
     store: Option<Store>,
 }
 

@@ -1,4 +1,5 @@
 //! Extracts the main events of a run in an order that does not depend on timing, and compares runs.
+//! `looksalive parity` uses this to compare a simulated run with a real one.
 //!
 //! A run is cut into pieces at each fault, heal and administrator's command. In each piece every
 //! node and every group has a chain of main events: routes down, regroup, quorum and witness for a

@@ -183,6 +183,7 @@ fn out_of_bounds(spec: &VariableSpec, value: &str) -> Option<String> {
 struct Filler<'d, 's> {
     values: BTreeMap<String, Option<String>>,
     decoder: &'d mut Decoder<'s>,
+    // The number of substitutions so far, which is limited.
     used: usize,
 }
 

@@ -1,5 +1,5 @@
-//! A ticket that a student works on: plays its set-up, watches for harm, and grades a copy of the
-//! lab.
+//! A ticket (a broken cluster for a student to repair): plays its set-up, watches for harm such as
+//! outages and lost writes, and grades a copy of the lab.
 
 mod grading;
 mod service;
@@ -160,6 +160,9 @@ impl OpenTicket {
         let standard =
             standard.get_or_init(|| Standard::of(&**broken, &ticket.repair, known, self.seed));
         let standard = standard.as_ref()?;
+        // The author's repair sets the standard. The first of these fails the student: a deleted
+        // service, the ticket's own test, a service that is down now or after the loss of a node,
+        // anything else left unrepaired, a missed deadline. Harm is listed besides.
         let deletions = standard.deletions(session);
         let mut failure = match deletions.first() {
             Some(deletion) => Some(format!("every service is kept: {deletion}")),

@@ -89,10 +89,13 @@ pub(crate) struct Record {
     /// The start of the current outage, if there is one.
     silent_since: Option<Timestamp>,
     outages: Vec<outages::Outage>,
+    // Which node has answered when.
     served: Vec<timeline::Served>,
     /// Each change of the reason for which its requests got no answer.
     obstacles: Vec<outages::Obstructed>,
+    // When that reason was last looked up.
     obstacle_found_at: Timestamp,
+    // How far the client has been followed; an open outage is measured up to this time.
     last: Timestamp,
     /// The scenario is over, and the client has yet to begin its final write and read.
     is_finishing: bool,

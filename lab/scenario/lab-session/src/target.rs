@@ -1,4 +1,4 @@
-//! The cluster that a scenario is played on.
+//! The cluster that a scenario is played on: an emulated lab, which has a session, or a real one.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

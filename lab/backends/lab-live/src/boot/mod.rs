@@ -300,6 +300,8 @@ impl Run {
 
     /// Runs the health check; returns the pause before the next one.
     fn check(&self, check: &Healthcheck, began: Instant, failures: &mut u32) -> Duration {
+        // A starting machine becomes unhealthy only after this time, and a healthy one after
+        // `retries` failures in a row.
         let grace = check
             .start_period
             .saturating_add(check.interval.saturating_mul(check.retries));

@@ -1,4 +1,5 @@
-//! The first start of an update that changes properties of roles or resources.
+//! The first start of an update that changes properties of roles or resources. An update applies a
+//! changed lab file to a lab that keeps its data.
 //!
 //! Only a cluster can change its database. It still has the old commands then, so no program is
 //! started, and the lab is stopped again afterwards.
@@ -17,6 +18,7 @@ impl Daemon {
         let settings = kept::pending_settings(self.session.world().folder());
         let settings = settings.map_err(|why| failed(&why))?;
         let session: &mut Session = &mut self.session;
+        // Make Online fail for every program, so that none runs with its old command.
         let programs = session.world().plan.programs_of_resources();
         for resource in Vec::from_iter(programs.map(|(id, _)| id)) {
             let refusing = session.set_refusing(resource, code::RESOURCE_FAILED);

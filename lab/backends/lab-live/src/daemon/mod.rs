@@ -45,8 +45,8 @@ pub trait Recorder {
 ///
 /// `ready` is called once. It gets the status when the lab has started. If the lab fails to start,
 /// `ready` gets the reason, and the lab is taken down. A resumed lab keeps running even then, so
-/// that it can be repaired, unless it is on trial. Before that, `warn` gets a line for each damaged
-/// cluster database.
+/// that it can be repaired, unless this start tries an update. Before that, `warn` gets a line for
+/// each damaged cluster database.
 pub fn serve(
     lab: Lab,
     live: Live,
@@ -106,6 +106,8 @@ impl Daemon {
     }
 
     fn start(&mut self, Startup { quorum, roles, .. }: Startup) -> Result<(), NotStarted> {
+        // Wait for quorum, and in a resumed lab briefly for the other nodes. Wait for the roles
+        // only if `roles` gives a timeout; an update without one still waits for its machines.
         let capacity = Capacity::watch(self.session.world().folder().path());
         let timeout = roles.map(|it| it.saturating_mul(self.session.world().clock_speed()));
         let until = self.now() + timeout.unwrap_or(quorum);

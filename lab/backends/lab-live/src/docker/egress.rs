@@ -1,4 +1,4 @@
-//! Puts the containers of machines with `egress` on the engine's default network.
+//! Puts the containers of machines with `egress` on the engine's default network, their way out.
 //!
 //! Only a container can tell which name servers the engine gives, and a machine's own `resolv.conf`
 //! hides them. So a trial container is asked at each start of the lab.

@@ -60,6 +60,8 @@ impl Docker {
             let name = name_of(lab.uid(), &machine);
             let unknown = || LabError::process(&machine, "its image is not recorded");
             let origin = origins.get(&machine).ok_or_else(unknown)?;
+            // An origin records a container's image, and whether the container should exist. A new
+            // one in place of a lost one would lack its files.
             let is_new = !existing.contains(&machine);
             if is_new && origin.is_created {
                 return Err(LabError::process(&machine, "its container is gone"));

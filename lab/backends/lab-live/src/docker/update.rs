@@ -1,4 +1,5 @@
-//! Finds the containers of a kept lab whose image has changed, and prepares their successors.
+//! Finds the containers of a kept lab (one whose data outlasts its daemon) whose image has changed,
+//! and prepares their successors. A container's *origin* records its image and volumes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};

@@ -1,5 +1,6 @@
-//! Compares two descriptions of a kept lab, and tells what an update can apply from what the lab's
-//! data has fixed. The content of images is left to [`crate::docker::update`].
+//! Compares a kept lab (one whose data outlasts its daemon) with a changed lab file, and tells what
+//! an update can apply from what only a new lab can have. The content of images is left to
+//! [`crate::docker::update`].
 
 use std::collections::BTreeSet;
 use std::fmt::Debug;

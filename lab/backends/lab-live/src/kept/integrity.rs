@@ -1,7 +1,8 @@
-//! Checks the files of a kept lab before a command relies on them.
+//! Checks the files of a kept lab (one whose data outlasts its daemon) before a command relies on
+//! them.
 //!
-//! Their seals say what is in them. Cluster databases are left to their nodes, and the parts that
-//! hold the user's data to [`super::inventory`].
+//! The seal `NAME.seal` says what the file `NAME` must hold. Cluster databases are left to their
+//! nodes, and the parts that hold the user's data to [`super::inventory`].
 
 use std::path::{Path, PathBuf};
 use std::{fs, io};

@@ -1,4 +1,4 @@
-//! The list of all files of a snapshot, with their lengths and checksums.
+//! Lists all files of a snapshot with their lengths and checksums, so that a restore finds damage.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};

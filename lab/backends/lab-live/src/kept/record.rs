@@ -1,4 +1,5 @@
-//! The record of a lab that is kept: what `start` needs besides the lab file and the data.
+//! The record of a kept lab (one whose data outlasts its daemon): what `start` needs besides the
+//! lab file and the data.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

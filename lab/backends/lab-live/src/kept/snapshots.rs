@@ -1,4 +1,5 @@
-//! Snapshots of a kept lab: copies of its data and its description, in its own folder.
+//! Snapshots of a kept lab (one whose data outlasts its daemon): copies of its data and its
+//! description (lab file, scripts and record), in its own folder.
 //!
 //! A copy is made under a temporary name, synced, and then renamed. So a full disk or a kill leaves
 //! the lab and its snapshots as they were, or as the command would have left them.

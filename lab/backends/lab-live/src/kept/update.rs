@@ -1,4 +1,5 @@
-//! Gives a kept lab another description, and keeps its data.
+//! Applies a changed lab file to a kept lab (one whose data outlasts its daemon), and keeps its
+//! data.
 //!
 //! The stopped lab is saved, and takes over the new description as it would take over a snapshot.
 //! From then on it is on trial ([`UpdateStep`]), until a daemon has started it or [`Kept::settle`]

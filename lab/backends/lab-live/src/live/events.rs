@@ -62,7 +62,6 @@ impl Live {
         }
     }
 
-    /// Handles all inputs that have arrived.
     pub(super) fn handle_inputs(&mut self) {
         while let Some(input) = self.inbox.take() {
             self.on_input(input);

@@ -94,6 +94,7 @@ impl Keeping {
 
     /// Records that this step of an update has succeeded.
     pub(super) fn end_trial(&mut self) -> Result<(), LabError> {
+        // An update that has set its properties stops the lab, to start it again with its programs.
         let next = (self.trial == Some(UpdateStep::Configure)).then_some(UpdateStep::Start);
         Record::update(&self.site.folder, |it| it.trial = next)?;
         self.is_asked_to_stop |= next.is_some();

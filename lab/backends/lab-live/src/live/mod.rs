@@ -101,12 +101,14 @@ pub(crate) use targets::{disk_file, iqn, lay_out};
 #[derive(Debug)]
 pub struct Live {
     state: LabState,
+    // The options, folder and clock that all parts share; not a site of the cluster.
     site: Rc<Site>,
     ledger: Ledger,
     inbox: Inbox,
     schedule: Schedule,
     pub(crate) machines: Machines,
     nics: Nics,
+    // The processes of the clients that send real probes.
     watchers: Watchers,
     pub(crate) targets: Targets,
     factory: Box<dyn MachineFactory>,
@@ -123,15 +125,18 @@ pub struct Live {
     /// The lock file, held as long as this process runs the lab.
     _lock: fs::File,
     pub(crate) commands: Commands,
+    // The commands that machines run when they get power.
     pub(crate) boots: Boots,
     own_disks: OwnDisks,
     pub(crate) ports: Ports,
     failures: Failures,
     /// The service that mounts the file systems of clustered disks; absent if no disk is mounted.
     mounts: Option<Mounts>,
+    // Stores what lets the lab be resumed after its daemon has ended.
     pub(crate) keeping: Keeping,
     /// The lab's tracing span, entered while the lab exists, on the thread that drives the lab.
     _span: tracing::span::EnteredSpan,
+    // Rotates the logs while the lab exists.
     _cutter: Cutter,
     load: LoadMonitor,
 }

@@ -1,4 +1,5 @@
-//! Powers the own disks of machines, and gathers the evidence that a server's data is on them.
+//! Powers the own (local) disks of machines, and gathers the evidence that a server's data is on
+//! them.
 //!
 //! A power-off is a power loss, which drops what was not synced, unless a graceful shutdown was
 //! announced before. Machines are given by their station numbers on the lab's switch.
@@ -118,6 +119,8 @@ impl OwnDisks {
                 had_command,
             });
         }
+        // The kernel of a real server would have written old files back, so they survive. A drill
+        // loses those too.
         let mut written = Ok(());
         if !shuts_down && !plan.programs.has_drill {
             let now = site.clock.mono();

@@ -1,4 +1,5 @@
-//! Keeps each published port pointed at its machine, or at the owner of its role.
+//! Keeps each published port (a port of this computer that leads into the lab) pointed at its
+//! machine, or at the owner of its role.
 
 use std::net::Ipv4Addr;
 use std::rc::Rc;

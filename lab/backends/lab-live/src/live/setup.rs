@@ -104,7 +104,6 @@ pub(super) fn begin_again(folder: &LabFolder, gate: Gate) -> Result<Ledger, LabE
     Ledger::resume(&at, gate).map_err(LabError::path("write to", &at))
 }
 
-/// Creates the folder of a new lab.
 pub(super) fn make_folder(folder: &LabFolder, gate: &Gate) -> Result<(), LabError> {
     let _open = gate.enter();
     folder

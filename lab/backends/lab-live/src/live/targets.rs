@@ -384,7 +384,6 @@ fn lun_request(lun: Lun, what: &str) -> [(&'static str, String); 2] {
 /// A target process.
 #[derive(Debug)]
 pub(crate) struct TargetProcess {
-    /// The array's name.
     pub(super) name: String,
     machine: Box<dyn Machine>,
     control: PathBuf,
@@ -397,6 +396,7 @@ pub(crate) struct TargetProcess {
     /// The number of the current start of the target's process; late messages from earlier starts
     /// are dropped.
     incarnation: u32,
+    // Asks the thread that polls the holders of its disks for a poll now.
     looks: Sender<Sender<()>>,
     /// The last time that a request to the target timed out.
     silent_at: Cell<Option<Instant>>,

@@ -31,6 +31,7 @@ pub(super) struct Disk {
     pub(super) block_bytes: u64,
     /// The recorder of the disk's writes; present if the lab tests crash states.
     pub(super) recorder: Option<Recorder>,
+    // Records how far its formatting has come.
     pub(super) formatted: Formatted,
     /// The age in real time at which files are written back; never in a lab with a drill.
     pub(super) write_back: Option<Duration>,

@@ -1,4 +1,4 @@
-//! Finds the files that the bytes of a disk belong to.
+//! Finds the files that the bytes of a disk belong to, to name the files of recorded writes.
 
 use std::io;
 use std::ops::Range;

@@ -1,5 +1,5 @@
 //! Records the first and the latest mount of a disk: its image at the start, and the node's log of
-//! writes and flushes. From these the lab builds crash states.
+//! writes and flushes. From these the lab builds crash states (what a power loss could leave).
 
 use std::fs::File;
 use std::io;

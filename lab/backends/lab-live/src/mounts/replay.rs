@@ -1,4 +1,5 @@
-//! The recordings of a role's disks over one mount, merged into one order.
+//! Merges the recorded writes and flushes of a role's disks over one mount into one order, and
+//! builds from them the images of crash states (disk contents as a power loss could leave them).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;

@@ -1,4 +1,4 @@
-//! Corrections of the lab, its cluster, roles and resources.
+//! Rewrites common mistakes in the lab, its cluster, roles and resources, to offer fixes of errors.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! Corrections of a step, its fault and its expectations.
+//! Rewrites common mistakes in a step, its fault and its expectations, to offer fixes of errors.
 
 use crate::edit::quote;
 use crate::edit::text::flow;
@@ -7,7 +7,6 @@ use crate::spelling::{letters, verb};
 use crate::syntax::forms::Forms;
 use crate::yaml::{Key, Node, Value};
 
-/// What the file declares.
 pub(super) struct Names<'n> {
     pub(super) roles: &'n [(Key, Node)],
     pub(super) cluster: Option<&'n str>,

@@ -47,6 +47,7 @@ type Entries = Vec<(Key, Node)>;
 
 fn merged(mut entries: Entries, upper: Entries) -> Entries {
     let lower = entries.len();
+    // Which entries of the lower file the upper one has overridden already.
     let mut met = vec![false; lower];
     // Apply `+key` entries after the plain keys.
     let (added, plain): (Entries, Entries) =

@@ -1,4 +1,5 @@
-//! Moves a limit on a client's outages to the end of the step whose outages it covers.
+//! Moves a limit on a client's outages to the end of the step whose outages it covers. A step's
+//! expectations come before its nested steps, so there it would miss their faults.
 
 use crate::model::{Backends, Claim, ClockStart, Expectation, Step, StepKind};
 

@@ -1,4 +1,4 @@
-//! The cluster: members, address, witness, heartbeats.
+//! Resolves and checks the key `cluster` of a lab file: members, address, witness, heartbeats.
 
 use std::time::Duration;
 

@@ -79,6 +79,7 @@ pub(crate) fn created_by_step(
 /// The LUNs, network names and mount points in use. Each may have only one user.
 #[derive(Debug, Default)]
 pub(crate) struct Users {
+    // Both maps have the user of each, as messages name it.
     luns: BTreeMap<String, String>,
     names: BTreeMap<String, String>,
     /// Pairs of a mount point and the resource that uses it.

@@ -1,4 +1,4 @@
-//! The timers for which nodes hold the I/O of an array's disks.
+//! Resolves the timers for which nodes hold (queue) the I/O of a disk out of reach before it fails.
 
 use std::time::Duration;
 
@@ -69,6 +69,8 @@ fn without_path(
         .kind
         .as_ref()
         .is_some_and(|it| it.value == ArrayKind::HostAdapter);
+    // MPIO (multipath I/O) decides which timer applies: PDORemovePeriod plus any LinkDownTime with
+    // it, and MaxRequestHoldTime without. Unless `mpio` is given, the other keys imply it.
     let implies_mpio = has_adapters || portals > 1 || removal.or(link).is_some();
     if !spec.mpio.as_ref().map_or(implies_mpio, |it| it.value) {
         for unused in removal.into_iter().chain(link) {

@@ -1,4 +1,4 @@
-//! The quorum model and the votes.
+//! Resolves a lab file's quorum model, and checks it against the witness, release and votes.
 
 use base::{Feature, Generation, QuorumModel};
 

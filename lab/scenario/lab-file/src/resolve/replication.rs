@@ -19,7 +19,6 @@ const LAG: Duration = Duration::from_secs(5);
 const CATCH_UP: Duration = Duration::from_secs(10);
 const TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Resolves the replication of a unit.
 pub(super) fn resolve(
     spec: &ReplicationSpec,
     lab: &Lab,

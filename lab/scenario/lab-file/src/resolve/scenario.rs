@@ -17,7 +17,6 @@ use crate::syntax::{
     At, Decoder, ExpectationSpec, HealSpec, LabFile, ObjectName, RepeatSpec, ResourceName, StepSpec,
 };
 
-/// Most rounds of a `repeat`.
 const REPEAT_TIMES_MAX: u32 = 10_000;
 /// Longest text of a step in a report, in characters.
 const TEXT_CHARACTERS_MAX: usize = 120;
@@ -38,7 +37,6 @@ pub(crate) fn steps(
     steps
 }
 
-/// Resolves steps one by one.
 pub(super) fn list(
     specs: &[StepSpec],
     selecting: &Selecting<'_>,
@@ -51,6 +49,9 @@ pub(super) fn list(
 }
 
 fn step(spec: &StepSpec, selecting: &Selecting<'_>, decoder: &mut Decoder<'_>) -> Option<Step> {
+    // The parts of a step run in this order, whatever that of its keys: faults, actions, `run`,
+    // expectations, nested steps, `then`. Only expectations that are about nested faults or actions
+    // are moved behind those.
     let conditions = conditions(spec, selecting, decoder);
     let mut parts = faults(spec, selecting, decoder);
     parts.extend(actions(spec, selecting, decoder));
@@ -179,7 +180,6 @@ fn actions(spec: &StepSpec, selecting: &Selecting<'_>, decoder: &mut Decoder<'_>
     parts
 }
 
-/// Most conditions of one step.
 const CONDITIONS_MAX: usize = 256;
 
 fn conditions(

@@ -86,6 +86,7 @@ struct Walk<'d, 's> {
     /// An upper bound on the time since the latest fault, if only missed heartbeats reveal that
     /// fault. `None` if there was no such fault, or if a later step may also change the cluster.
     since_fault: Option<Duration>,
+    // Whether `changed` and `unchanged` have earlier owners to compare with.
     any_fault: bool,
     /// The owner of each group according to the latest expectation, until a step may have changed
     /// it.

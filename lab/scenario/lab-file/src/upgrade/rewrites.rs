@@ -1,4 +1,5 @@
-//! The edits with which a file of an earlier release goes on doing what it did.
+//! The edits with which a file of an earlier release goes on doing what it did. A comment in the
+//! past tense says how those releases behaved, which its function preserves.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

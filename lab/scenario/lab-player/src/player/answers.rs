@@ -23,6 +23,7 @@ const ANSWER_MAX: Duration = Duration::from_secs(90);
 /// An action whose replies or outcome are awaited.
 pub(super) struct Answers<'s> {
     action: &'s Action,
+    // How the step expects the action to end.
     ending: Ending,
     row: usize,
     /// The operation; `None` while no member can be asked. After each loss of a node, the cluster
@@ -108,6 +109,8 @@ impl<'s> Answers<'s> {
     }
 
     fn decision(&mut self, target: &mut dyn ClusterUnderTest) -> Option<Decision> {
+        // The replies decide a step that expects acceptance or a refusal. One that expects success
+        // also waits for the end of the operation, and one that expects a failure looks only there.
         if self.underway.is_none() {
             if self.synchronizing(target).is_some() {
                 return None;

@@ -24,6 +24,7 @@ impl Caveat {
         holds: bool,
         target: &dyn ClusterUnderTest,
     ) -> Option<Self> {
+        // Loss matters only to a result that relies on the cluster having settled.
         let needs_rest = match timing.mode {
             Mode::Settled => holds || timing.within.is_none(),
             Mode::Once => !holds && timing.within.is_none(),

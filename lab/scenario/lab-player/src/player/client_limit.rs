@@ -38,13 +38,14 @@ enum Scope {
     Run,
 }
 
-/// A limit on a client's outages.
 #[derive(Clone, Debug)]
 pub(super) struct ClientLimit {
     pub(super) row: usize,
+    // The client's index in `Testbed::clients`.
     client: usize,
     scope: Scope,
     timing: Timing,
+    // The time that it covers, in which the longest outage has to last from `least` to `most`.
     period: Range<Timestamp>,
     least: Duration,
     most: Option<Duration>,
@@ -59,6 +60,9 @@ pub(super) struct ClientLimit {
 
 impl ClientLimit {
     fn poll(&mut self, testbed: &mut Testbed<'_>) -> Option<Found> {
+        // An outage that is too long, or the end of the period, decides at once. Otherwise the
+        // cluster has to settle first and, unless a lower limit is the only one and is met, the
+        // client has to ask it again.
         let now = testbed.now();
         let client = &testbed.clients[self.client];
         self.next_check.filter(|it| *it <= now)?;

@@ -39,7 +39,6 @@ enum Phase {
     Restoring,
 }
 
-/// The state of a running crash-state step.
 pub(super) struct CrashTest<'s> {
     server: Server,
     source: Source<'s>,

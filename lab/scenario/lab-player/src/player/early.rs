@@ -1,4 +1,5 @@
-//! Watches the expectations whose clock has started before the scenario has reached them.
+//! Watches the expectations whose clock has started before the scenario has reached them. The clock
+//! is the time from which `within` counts. A passing state need only occur once (`once: true`).
 //!
 //! While a fault or action is under way, only the deadline is checked. Once only other expectations
 //! stand before it, an expectation is watched in full, and its step later takes over the watch or

@@ -351,6 +351,9 @@ impl Move<'_> {
     }
 
     fn cause_of_failover(&self) -> Option<usize> {
+        // If the owner was lost, the cause is the fault or request that silenced it. Otherwise it
+        // is the last one before the first symptom, preferably a fault of the group's own
+        // resources.
         let before = &self.entries[..self.place];
         let well = before
             .iter()

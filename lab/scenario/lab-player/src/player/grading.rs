@@ -27,7 +27,6 @@ const REFUSALS: [&str; 6] = [
     "do not know",
 ];
 
-/// A member of the cluster.
 pub(super) struct Member<'a> {
     pub(super) name: &'a str,
     pub(super) site: Option<&'a str>,

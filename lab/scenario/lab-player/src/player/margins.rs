@@ -1,4 +1,4 @@
-//! Collects the limits on times with what was measured, for the closing block of a report.
+//! Measures how much of its `within` an expectation has used, for the last lines of a report.
 
 use std::ops::Range;
 use std::time::Duration;
@@ -34,6 +34,7 @@ pub(super) fn measure_deadline(
 
     let period = began..began + measured.unwrap_or(within);
     let is_of_node = matches!(expectation.claim, Claim::Node { .. });
+    // The part of that time which rests on start times that the simulator assumes.
     let assumed = match holds {
         true => assumed_of_all(&world.log, &world.plan, period.clone()),
         false => unfinished_start(world, is_of_node, &period),

@@ -1,5 +1,5 @@
-//! The faults and actions of a target that is only polled, such as a real cluster. It has no
-//! session, and carries them out by itself.
+//! Hands faults and actions to a target that is only polled, such as a real cluster. It has no
+//! session (an emulated lab) to inject them, and carries them out by itself.
 
 use lab_file::model::{Action, Step, StepKind};
 use lab_session::ClusterUnderTest;
@@ -42,6 +42,7 @@ pub(super) fn hand_over<'s>(
         }
         _ => return None,
     };
+    // The cluster is left alone if a client has never been served, or has found a failure already.
     let unserved = testbed.clients.iter().find(|it| it.awaits_first_answer());
     let unserved = unserved.map(|it| format!("workload {} has had no answer", it.name()));
     let Some(why) = unserved.or_else(|| testbed.certain_failure()) else {

@@ -15,7 +15,7 @@ use super::decision::Decision;
 use super::drill_parts::DrillProgress;
 use super::testbed::Testbed;
 
-/// The latest fault, action or end of a wait.
+/// The latest fault, action or end of a wait, from which the next expectations count `within`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct ClockEvent {
     /// Tells the events of one instant apart.
@@ -128,7 +128,6 @@ impl<'p> Rows<'p> {
         }
     }
 
-    /// Begins the row of a step's action.
     pub(super) fn begin_action(
         &mut self,
         testbed: &mut Testbed<'_>,
@@ -219,7 +218,6 @@ impl<'p> Rows<'p> {
         add(step.position, step_type, own_text(step, step_type));
     }
 
-    /// Begins the row of a step's fault.
     pub(super) fn begin_fault(
         &mut self,
         testbed: &mut Testbed<'_>,
@@ -267,7 +265,6 @@ impl<'p> Rows<'p> {
         };
     }
 
-    /// Adds a caveat to the row of an expectation.
     pub(super) fn add_caveat(
         &mut self,
         testbed: &mut Testbed<'_>,

@@ -110,6 +110,8 @@ impl Played {
         session.world_mut().end_lab();
         let violations = session.world().checkers.violations().iter().map(broken);
         report.violations.splice(0..0, violations);
+        // A violated invariant or a failed step fails the run. Otherwise an inconclusive step, or
+        // any of these reasons, makes it inconclusive.
         let doubt = session
             .world()
             .malfunction()
@@ -317,7 +319,6 @@ fn databases(world: &dyn Backend) -> Vec<(String, String)> {
     shown.collect()
 }
 
-/// Converts a violation to a row of a report.
 fn broken(violation: &Violation) -> Broken {
     Broken {
         invariant: violation.checker.to_owned(),

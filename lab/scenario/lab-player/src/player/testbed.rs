@@ -29,7 +29,6 @@ pub(crate) trait Bystander {
     fn due(&self) -> Option<Timestamp>;
 }
 
-/// The cluster under test with its clients.
 pub(super) struct Testbed<'p> {
     pub(super) target: &'p mut dyn ClusterUnderTest,
     /// The clients of the lab file's workloads.

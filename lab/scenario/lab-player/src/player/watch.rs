@@ -25,21 +25,26 @@ const LAST_RUN: Duration = Duration::from_secs(1);
 /// The interval at which an unknown claim is checked while nothing changes.
 const REGROUP_POLL: Duration = Duration::from_secs(1);
 
-/// An expectation that is being checked.
+/// An expectation that is being checked. It passes once its claim has held for the time of `for`
+/// and, if its mode asks for that, the cluster has settled. It fails if the claim is false at or
+/// after its deadline, or stops holding despite `always`.
 #[derive(Debug)]
 pub(super) struct Watch {
     expectation: Expectation,
     began: Timestamp,
     state: State,
+    // Whether the claim has ever been false, and has come true since.
     history: History,
     deadline: Deadline,
     next_check: NextCheck,
+    // Whether a claim that holds counts at once, or only on the settled cluster.
     evidence: Evidence,
     /// When a provisional claim stopped holding.
     lost_at: Option<Timestamp>,
     pub(super) caveat: Option<Caveat>,
     /// The command of an `exec`.
     probe: Option<Probe>,
+    // What earlier checks have found, so that the next can skip the groups that are unchanged.
     checked: Checked,
     /// The latest reason for waiting that was logged.
     logged: String,

@@ -1,5 +1,5 @@
 //! The services of a ticket's lab, each identified by what its clients use, and not by the names of
-//! its role and resources.
+//! its role and resources. So grading still finds a service that a student has renamed or rebuilt.
 
 use std::collections::BTreeMap;
 

@@ -49,7 +49,6 @@ fn unused_type(plan: &Plan) -> ResourceKind {
     types.find(|kind| !used(kind)).unwrap_or(RAREST)
 }
 
-/// A management tool.
 #[derive(Clone, Debug)]
 pub(super) struct Caller {
     station: Station,

@@ -69,7 +69,6 @@ struct Pace {
     burst_writes: usize,
 }
 
-/// A write whose command runs.
 #[derive(Clone, Debug)]
 struct Writing {
     command: CommandId,

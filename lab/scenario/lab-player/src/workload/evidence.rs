@@ -59,6 +59,7 @@ pub(super) fn doubt(
     let unused = roles.find_map(|role| unused_disk(client, failovers, role, backend));
     unused
         .or_else(|| match crash_states {
+            // A test of crash states would itself have put unsynced writes at risk.
             0 => nothing_at_risk(client, failovers, backend),
             _ => None,
         })
@@ -83,6 +84,8 @@ fn nothing_at_risk(
     failovers: &Failovers,
     backend: &dyn Backend,
 ) -> Option<String> {
+    // The place of the data decides which fault counts: the role's mounted disks, or else mounted
+    // shared volumes, or else the nodes' own disks. Without any, the server only has to fail.
     let plan = &backend.plan;
     let applications = backend.applications()?;
     let is_exposed = |disk| applications.has_dropped_cache(disk) || has_torn(disk, backend);

@@ -1,5 +1,5 @@
 //! Finds each new start of a workload's server (the clustered application that a background client
-//! writes to): on another node, or in place.
+//! writes to): on another node, or in place. Lost writes are blamed on these starts.
 //!
 //! A move in which the server never began to start, for example because its disk did not come
 //! online, counts as part of the next move.

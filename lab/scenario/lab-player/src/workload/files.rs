@@ -1,4 +1,5 @@
-//! A client that writes to a share and reads from it, one request at a time.
+//! The workload `smb-io`: a client that writes rising numbers to the slots of a file on a share,
+//! one request at a time, and reads them back to find lost writes and stale reads.
 
 use std::ops::Range;
 use std::time::Duration;
@@ -12,7 +13,6 @@ use lab_environment::files::{FileIo, SLOTS};
 use super::path::Path;
 use super::{Findings, replicated};
 
-/// A client of a share.
 #[derive(Clone, Debug)]
 pub(super) struct Writer {
     pub(super) path: Path,

@@ -11,7 +11,6 @@ use std::collections::BTreeMap;
 
 use base::Timestamp;
 
-/// The start and end of a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Call {
     pub(super) began: Timestamp,

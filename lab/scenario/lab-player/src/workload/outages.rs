@@ -1,4 +1,4 @@
-//! What a client has seen: its answers and its outages.
+//! Records a client's outages, each from an unanswered request to the next answer, with reasons.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -16,7 +16,6 @@ use super::{Obstacle, Record, Worker};
 /// How often the reason for an outage is looked up, which costs more than a request.
 const OBSTACLE_EVERY: Duration = Duration::from_secs(3);
 
-/// A time without an answer.
 #[derive(Clone, Debug)]
 pub(super) struct Outage {
     time: Range<Timestamp>,

@@ -1,5 +1,6 @@
 //! The path of a modelled client's requests: DNS, the network, the address, the service behind it,
-//! and that service's disks and synchronous replicas.
+//! and that service's disks and synchronous replicas. No packets travel along it: the fate of
+//! each request is computed from the state of the lab.
 
 mod obstacle;
 mod roaming;

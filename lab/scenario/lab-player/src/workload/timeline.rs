@@ -1,4 +1,4 @@
-//! Records which node answers a client, and joins that with its outages to a timeline.
+//! Records which node answers a client, and joins that with its outages to the console's timeline.
 
 use base::{NodeId, Timestamp};
 use lab_backend::backend::Backend;

@@ -1,4 +1,4 @@
-//! Evaluates claims about groups, resources and the witness.
+//! Evaluates claims (the conditions of expectations) about groups, resources and the witness.
 
 use std::collections::BTreeSet;
 
@@ -36,6 +36,8 @@ impl Evaluator<'_> {
     pub(super) fn groups(&mut self, claim: &GroupClaim, checked: &mut Checked) -> Truth {
         let plan = self.view.plan();
         let start = checked.blocker.unwrap_or(GroupId(0));
+        // An earlier result stands until its group is touched (may have changed), unless the claim
+        // has a selector whose nodes can change meanwhile.
         let is_local = !matches!(&claim.node, Some(NodeChange::Is(nodes)) if !is_fixed(nodes));
         let is_picked = |it: &GroupId| picks_group(plan, &claim.groups, *it);
         let touched = self

@@ -55,7 +55,6 @@ pub fn volume_path(plan: &Plan, disk: DiskId) -> Option<String> {
     Some(format!("{}\\{name}", base::property::SHARED_VOLUMES_ROOT))
 }
 
-/// Describes every disk of the plan.
 pub(super) fn disks(world: &dyn Backend, objects: &[&Described]) -> Vec<DiskInfo> {
     let plan = &world.plan;
     let disk = |disk: &lab_plan::Disk| {

@@ -76,6 +76,7 @@ impl FaultsInForce {
         at: Station,
         fault: Option<MachineFault>,
     ) {
+        // The lab keeps the power of such a machine as rules of its networks.
         let off = Rule::Off(at);
         let paused = Rule::Paused(at);
         let is_off = world.networks.has(off);
@@ -144,7 +145,6 @@ impl FaultsInForce {
         self.open.iter().filter_map(|it| it.heals_at)
     }
 
-    /// Undoes every fault still in force.
     pub(super) fn heal_all(&mut self, world: &mut dyn Backend) {
         for open in std::mem::take(&mut self.open) {
             faults::heal(world, open.id);

@@ -33,12 +33,10 @@ pub enum Of {
     Interface(String, String),
 }
 
-/// Finds a node by its name.
 pub(super) fn node(plan: &Plan, name: &str) -> Result<NodeId, Unfit> {
     found(plan.names.node(name), "node", &name)
 }
 
-/// Finds a group by its name.
 pub(super) fn group(plan: &Plan, name: &str) -> Result<GroupId, Unfit> {
     found(plan.names.group(name), "group", &name)
 }
@@ -160,7 +158,6 @@ pub(super) fn availability_group(plan: &Plan, name: &str) -> Result<ResourceId, 
     )
 }
 
-/// Returns the Network Name resource that has this name.
 pub(super) fn network_name(plan: &Plan, name: &str) -> Result<ResourceId, Unfit> {
     let is_it = |parameters: &ResourceParameters| match parameters {
         ResourceParameters::NetworkName { name: own, .. } => own.eq_ignore_ascii_case(name),

@@ -1,8 +1,8 @@
 //! Remembers the owners of the groups before a fault or an action, for `node: changed` and
 //! `node: unchanged`.
 //!
-//! Claims about a role are checked again only if the role has been touched. So whatever changes the
-//! mark also touches the roles that it concerns.
+//! Claims about a role are checked again only if the role has been touched (noted as possibly
+//! changed). So whatever changes the mark also touches the roles that it concerns.
 
 use std::collections::BTreeMap;
 

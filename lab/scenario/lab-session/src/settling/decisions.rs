@@ -1,4 +1,5 @@
-//! Tracks the restarts and failovers that a node has decided on and has not begun.
+//! Tracks the restarts and failovers that a node has decided on and has not begun. While there is
+//! one, the cluster has not settled (finished reacting).
 //!
 //! Both wait for the failed resource's Terminate call, which can take seconds and changes no state.
 
@@ -15,7 +16,6 @@ const DEPARTURE_MAX: Duration = Duration::from_secs(30);
 /// The same bound for a live migration, above the longest `migration-time`.
 const MIGRATION_MAX: Duration = Duration::from_secs(90);
 
-/// The pending restarts and moves.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Decisions {
     restarts: BTreeSet<(NodeId, ResourceId)>,
@@ -26,7 +26,6 @@ pub(super) struct Decisions {
 }
 
 impl Decisions {
-    /// Processes the next entry of the log.
     pub(super) fn read(&mut self, entry: &Entry) {
         let EntryKind::Notice(node, notice) = &entry.what else {
             return;

@@ -1,5 +1,6 @@
 //! Computes how long a cluster may take to detect each fault (the fault's detection time), and
-//! tracks which faults it has detected.
+//! tracks which faults it has detected. Until all are detected or their time has passed, it has not
+//! settled (finished reacting).
 
 use std::time::Duration;
 
@@ -75,7 +76,6 @@ impl Detection {
         earliest(&mut self.recurring, world)
     }
 
-    /// Processes the next entry of the log.
     pub(super) fn read(&mut self, entry: &Entry, world: &dyn Backend) {
         let mut add = |fault, (sign, time): (Sign, Duration)| {
             let until = entry.at + time + world.info.lateness;

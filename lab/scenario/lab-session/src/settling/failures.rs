@@ -1,4 +1,5 @@
-//! Tracks the resources that have stopped working while their node still has them online.
+//! Tracks the resources that have stopped working while their node still has them online. The
+//! cluster has not settled (finished reacting) while a health check may still find one.
 
 use std::collections::BTreeMap;
 
@@ -23,6 +24,8 @@ impl Failures {
         if self.by_group.is_empty() {
             return false;
         }
+        // `failed_by` is the end of the cluster's latest activity. From then on, allow the time to
+        // miss a node, and one interval of IsAlive.
         let noticed_by = failed_by + node_time(world);
         let mut failed = self.by_group.values().flatten();
         failed.any(|it| world.now() < noticed_by + poll_time(world, *it))

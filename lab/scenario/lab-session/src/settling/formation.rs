@@ -1,4 +1,5 @@
-//! Tracks a cluster that may be about to form, or has formed and not placed its roles yet.
+//! Tracks a cluster that may be about to form, or has formed and not placed its roles yet. Such a
+//! cluster looks quiet, but has not settled (finished reacting).
 
 use base::{NodeState, Notice, Timestamp};
 use lab_backend::backend::Backend;
@@ -16,7 +17,6 @@ pub(super) struct Formation {
 }
 
 impl Formation {
-    /// Processes the next entry of the log.
     pub(super) fn read(&mut self, entry: &Entry) {
         match entry.what {
             EntryKind::World(WorldEvent::BugCheck(..) | WorldEvent::PowerOff(_)) => {

@@ -1,4 +1,5 @@
-//! Tracks the nodes that come back by themselves, after a boot or a restart of their service.
+//! Tracks the nodes that come back by themselves, after a boot or a restart of their service. A
+//! settled cluster need not have them back, but the later stages of `Rest` wait for them.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -10,7 +11,7 @@ use lab_backend::log::{Entry, EntryKind, WorldEvent};
 
 use super::{JOIN_TIME, Rest};
 
-/// For each such node: the time by which it should have joined, and the rest that waits for it.
+/// For each such node: the time by which it should have joined, and the first stage that waits.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Returns(BTreeMap<NodeId, (Timestamp, Rest)>);
 

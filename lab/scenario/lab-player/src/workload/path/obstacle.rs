@@ -1,4 +1,4 @@
-//! Finds why a modelled client gets no answer.
+//! Finds in the lab's state why a modelled client gets no answer, to explain its outages.
 
 use std::fmt;
 

@@ -1,4 +1,5 @@
-//! The path of a client that no lab file describes: it follows its role, and has no machine.
+//! The path to the server for a client that the console adds to show what a role gives. No lab file
+//! describes that client: it follows its role, and has no machine.
 
 use std::time::Duration;
 

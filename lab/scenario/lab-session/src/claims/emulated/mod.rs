@@ -1,5 +1,5 @@
-//! Evaluates the claims that need the inside of an emulated lab: its networks, storage and
-//! products.
+//! Evaluates the claims (the conditions in a scenario's expectations) that need the inside of an
+//! emulated lab: its networks, storage and products.
 
 mod addresses;
 mod objects;

@@ -1,4 +1,4 @@
-//! The ground truth of an emulated cluster as a [`ClusterView`].
+//! The true state of an emulated cluster as a [`ClusterView`], on which expectations are checked.
 
 use base::{GroupId, NodeId, NodeSet, NodeState, ResourceId, ResourceState};
 use lab_backend::backend::{Backend, TouchCursor};

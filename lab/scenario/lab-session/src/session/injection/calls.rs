@@ -25,11 +25,13 @@ pub(super) struct Probe {
     scope: Scope,
     /// All nodes that the fault applies to: a call on one of them is enough.
     nodes: Vec<Option<NodeId>>,
+    // The fault's id, from its entry in the log, by which its healing is recognised.
     id: Option<FaultId>,
     /// How many entries of the log were read.
     read: usize,
     /// Since when the resource has been online, during the fault, on each of those nodes.
     online: BTreeMap<NodeId, Timestamp>,
+    // Whether the fault has hit.
     is_called: bool,
 }
 

@@ -1,4 +1,5 @@
-//! Checks whether a fault has hit a machine or its processes.
+//! Checks whether a fault has hit (had its effect on) a machine or its processes, by comparing the
+//! machine with its state before. A fault that misses makes its step inconclusive.
 
 use lab_backend::backend::{Backend, MachineSeen};
 use lab_environment::MachineFault;

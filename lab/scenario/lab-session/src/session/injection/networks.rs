@@ -1,4 +1,5 @@
-//! Checks whether a fault has hit networks, adapters, or the machines at the ends of links.
+//! Checks whether a fault has hit (had its effect on) networks, adapters, or the machines at the
+//! ends of links. A fault that misses makes its step inconclusive.
 
 use std::collections::BTreeMap;
 
@@ -116,6 +117,8 @@ fn affects(rule: Rule, station: Option<Station>, peers: Stations, world: &dyn Ba
 
 /// Returns the machines whose traffic on a network can be delayed, damaged or partly lost.
 fn senders(network: NetworkId, world: &dyn Backend) -> Stations {
+    // With virtual NICs, all send packets but the stations that only stand for a witness. Without
+    // them, only the cluster's servers and the clients of workloads do.
     let plan = &world.plan;
     if world.info.has_virtual_nics {
         let witnesses = plan.witness_shares.iter().map(|it| Station::at(it.station));

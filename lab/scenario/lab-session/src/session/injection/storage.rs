@@ -1,4 +1,5 @@
-//! Checks whether a fault has hit disks, their reservations, or the paths to an array or witness.
+//! Checks whether a fault has hit (had its effect on) disks, their reservations, or the paths to an
+//! array or witness. A fault that misses makes its step inconclusive.
 
 use base::{DiskId, NodeId, NodeSet};
 use lab_backend::backend::Backend;
