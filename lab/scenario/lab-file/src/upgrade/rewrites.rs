@@ -90,6 +90,7 @@ pub(super) fn of_lab(
     }
     if version < 3 {
         edits.return_at_once(lab);
+        edits.reword_failed_checks(root);
     }
     if version == 2 && lab.cluster.generation >= Generation::V2022 {
         edits.restore_omitted_values(lab);
@@ -142,6 +143,18 @@ impl<'t> Edits<'t> {
 
     fn find(&self, among: &BTreeMap<usize, &'t Node>, at: Position) -> Option<&'t Node> {
         among.get(&self.source.line_from(at).start).copied()
+    }
+
+    /// The log reported a failed LooksAlive or IsAlive with "says no".
+    fn reword_failed_checks(&mut self, root: &Node) {
+        root.walk(&mut |node| {
+            if let Some(line) = node.child("log")
+                && let Some(text) = line.text().filter(|it| it.contains("says no"))
+            {
+                let reworded = write::quoted(&text.replace("says no", "fails"));
+                self.push(line, Edit::Replace(reworded));
+            }
+        });
     }
 
     /// Notes an edit once, although ranges, aliases and `for-each` make several objects of a text.
