@@ -1,4 +1,5 @@
-//! `looksalive check --fix`: corrects the errors of a lab file, and writes its upgrade into it.
+//! `looksalive check --fix`: corrects the errors of a lab file, and rewrites one of an old
+//! format (`lab: N`) in today's. The *parts* of a lab are its file and those that it includes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsStr;

@@ -171,7 +171,7 @@ impl Record {
         written.map_err(LabError::path("write to", &path))
     }
 
-    /// Lets the data of a lab end with it. Renaming works on a full disk too.
+    /// Lets the data of a lab end with it, by renaming its record, which works on a full disk too.
     pub(crate) fn discard(folder: &LabFolder) {
         for file in [folder.built(), folder.record()] {
             let _absent = fs::rename(file, folder.path().join(DISCARDED));
@@ -205,9 +205,10 @@ impl Record {
 
 /// Returns whether a folder without a record shows that it had one.
 fn was_kept(folder: &LabFolder) -> bool {
+    // `up` writes the mark `built` when it has finished. It is empty unless the lab is kept.
     let is_marked = match folder.built().metadata() {
         Ok(mark) => mark.len() > 0,
-        // Labs of format 1 have no mark.
+        // Labs of format 1 have no mark, but commands such as `stop` have left their lock file.
         Err(_) => folder.commands_lock().exists(),
     };
     is_marked && !folder.path().join(DISCARDED).exists()

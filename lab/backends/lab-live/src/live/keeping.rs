@@ -44,7 +44,8 @@ pub(crate) struct Keeping {
     site: Rc<Site>,
     /// Whether the lab continues with the data of an earlier daemon.
     pub(crate) is_resumed: bool,
-    /// The step of an update that this start is.
+    /// Set if this start tries out an update: a changed lab file that `up` applies to a kept lab.
+    /// If the lab does not start, it goes back to its state before the update.
     pub(crate) trial: Option<UpdateStep>,
     /// The members that were resumed without a cluster database.
     blank_members: BTreeSet<NodeId>,

@@ -1,9 +1,9 @@
 //! Replicas of the cluster database with equal Paxos tags (versions) have equal content, and the
 //! tag of a node's replica never goes back (DM-5, QRM-11).
 //!
-//! There are two exceptions. A fault may have rolled back the copy that a node starts with. And a
-//! node that joins a running cluster takes that cluster's database, so a node from the other side
-//! of a forced quorum gives up its own history, and its tag may go back.
+//! A tag may go back if a fault has rolled back the copy that a node starts with, or if the node
+//! changes sides after a forced quorum: it joins the other side and takes that cluster's database,
+//! or the witness that its side has chosen under force is another than before.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
