@@ -4,6 +4,7 @@
 #[cfg(feature = "suite")]
 mod census;
 
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::hash::{DefaultHasher, Hasher};
 use std::io::Read;
@@ -25,6 +26,8 @@ pub(crate) use census::{Census, read_all};
 
 /// Version of the files.
 const VERSION: u32 = 1;
+/// The maximum number of result files, equal to the shard limit of a Kubernetes Indexed Job.
+const FILES_MAX: usize = 100_000;
 /// The minimum time between saves. A killed shard repeats the work since its last save.
 const PAUSE: Duration = Duration::from_secs(1);
 /// The maximum size of a result file in bytes; ten thousand failures need less.
@@ -87,17 +90,31 @@ pub(crate) struct Earlier<F> {
     pub(crate) saved: String,
 }
 
+/// Returns the names of the result files in a folder.
+fn results(folder: &Path) -> anyhow::Result<BTreeSet<String>> {
+    let because = || format!("cannot read the folder {}", folder.display());
+    let is_result = |it: &String| it.starts_with("shard-") && it.ends_with(".json");
+    let mut names = BTreeSet::new();
+    for entry in fs::read_dir(folder).with_context(because)? {
+        let name = entry.with_context(because)?.file_name();
+        names.extend(name.into_string().ok().filter(is_result));
+        let path = folder.display();
+        ensure!(
+            names.len() <= FILES_MAX,
+            "{path} has more than {FILES_MAX} results"
+        );
+    }
+    Ok(names)
+}
+
 /// Refuses a folder in which another run has begun its shards, because `merge` could not join them.
 fn refuse_other_shards(folder: &Path, work: &Work, own: Shard) -> anyhow::Result<()> {
-    let because = || format!("cannot read the folder {}", folder.display());
     let (_, count) = own;
     let ending = format!("-of-{count}.json");
-    let is_other = |file: &str| file.ends_with(&ending) && file != name(own);
-    let mut others = fs::read_dir(folder)
-        .with_context(because)?
-        .flatten()
-        .filter(|entry| entry.file_name().to_str().is_some_and(is_other))
-        .map(|entry| entry.path());
+    let mut others = results(folder)?
+        .into_iter()
+        .filter(|file| file.ends_with(&ending) && *file != name(own))
+        .map(|file| folder.join(file));
     // Each has passed this check, so one stands for all. `merge` names those that are damaged.
     let other = others.find_map(|path| Some((read::<Value>(&path).ok()?, path)));
     if let Some((record, path)) = other {

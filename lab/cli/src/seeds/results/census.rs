@@ -1,16 +1,12 @@
 //! Reads all result files in a folder, and tracks which shards are done, unfinished or missing.
 
 use std::collections::BTreeSet;
-use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, ensure};
 use serde_json::Value;
 
-use super::{Record, Work, name, read, written_at};
-
-/// The maximum number of result files, equal to the shard limit of a Kubernetes Indexed Job.
-const FILES_MAX: usize = 100_000;
+use super::{Record, Work, name, read, results, written_at};
 
 /// The progress of a run's shards.
 #[derive(Debug)]
@@ -50,23 +46,6 @@ pub(crate) fn read_all(
             folder.display()
         )
     })
-}
-
-/// Returns the names of the result files in a folder.
-fn results(folder: &Path) -> anyhow::Result<BTreeSet<String>> {
-    let because = || format!("cannot read the folder {}", folder.display());
-    let is_result = |it: &String| it.starts_with("shard-") && it.ends_with(".json");
-    let mut names = BTreeSet::new();
-    for entry in fs::read_dir(folder).with_context(because)? {
-        let name = entry.with_context(because)?.file_name();
-        names.extend(name.into_string().ok().filter(is_result));
-        let path = folder.display();
-        ensure!(
-            names.len() <= FILES_MAX,
-            "{path} has more than {FILES_MAX} results"
-        );
-    }
-    Ok(names)
 }
 
 impl Census {
