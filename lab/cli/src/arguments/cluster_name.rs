@@ -3,16 +3,7 @@
 
 use std::path::{Path, PathBuf};
 
-#[cfg(feature = "suite")]
-use anyhow::{Context, anyhow};
 use clap::Args;
-#[cfg(feature = "suite")]
-use lab_file::{May, RealCluster};
-#[cfg(feature = "suite")]
-use remote_sessions::Requirement;
-
-#[cfg(feature = "suite")]
-use crate::terminal::output;
 
 /// A real cluster as the user has named it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -32,49 +23,6 @@ impl ClusterName {
             true => Self::ThisNode,
             false => Self::File(subject.to_owned()),
         }
-    }
-}
-
-#[cfg(feature = "suite")]
-impl ClusterName {
-    /// Returns the cluster of a command that names none: on Windows, that of this node.
-    pub(crate) fn by_default() -> Option<Self> {
-        platform::IS_WINDOWS.then_some(Self::ThisNode)
-    }
-
-    /// Returns the computer that is asked for the nodes; `None` if a file lists them.
-    pub(crate) fn computer(&self) -> Option<&str> {
-        match self {
-            Self::ThisNode => Some(remote_sessions::THIS_NODE),
-            Self::Computer(name) => Some(name),
-            Self::File(_) => None,
-        }
-    }
-
-    /// Returns the cluster; `None` if its subject file has mistakes, which are printed.
-    pub(crate) fn find(&self) -> anyhow::Result<Option<RealCluster>> {
-        let found = self.locate()?;
-        found.map_err(|it| anyhow!(it.complaint().unwrap_or_default()))
-    }
-
-    /// Finds the cluster like [`Self::find`], but returns a failure to discover its nodes as a
-    /// [`Requirement`] instead of an error.
-    pub(crate) fn locate(&self) -> anyhow::Result<Result<Option<RealCluster>, Requirement>> {
-        let computer = match self {
-            Self::ThisNode => remote_sessions::THIS_NODE,
-            Self::Computer(name) => name,
-            Self::File(path) => {
-                let because = || format!("cannot read {}", path.display());
-                output::files::protect(path);
-                let (checked, cluster) = lab_file::real_cluster(path).with_context(because)?;
-                output::diagnostics(&checked);
-                return Ok(Ok(cluster));
-            }
-        };
-        // Allow only that the conformance suite creates groups of its own; a run asks the user
-        // before doing so. Any other permission needs a subject file.
-        let may = vec![May::OwnGroups];
-        Ok(remote_sessions::discover(computer).map(|it| Some(RealCluster { may, ..it })))
     }
 }
 

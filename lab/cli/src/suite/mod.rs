@@ -4,6 +4,7 @@
 //! `missing::suite` replaces this module when the feature is off.
 
 pub(crate) mod conformance;
+mod discovery;
 mod explain;
 pub(crate) mod failover;
 mod gc;
