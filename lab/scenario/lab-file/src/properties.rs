@@ -3,8 +3,9 @@
 //! Lab files accept both the property's name and the key. `looksalive import` and the web page's
 //! cluster builder write the key. The keys of private properties are in [`base::restype`].
 //!
-//! The row of a property of the cluster, a group or a resource is all that its key needs: the value
-//! is validated against [`base::property`], and held by name in [`crate::model::CommonProperties`].
+//! A key for a property of the cluster, a group or a resource needs a row here and a field in
+//! [`crate::syntax`]. Its value is validated against [`base::property`], unless the row is marked
+//! `own_check`, and held by name in [`crate::model::CommonProperties`], unless it is `in_field`.
 
 use std::time::Duration;
 
