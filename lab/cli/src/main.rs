@@ -47,6 +47,7 @@ use missing::real;
 #[cfg(not(feature = "suite"))]
 use missing::{running, suite};
 
+#[cfg(feature = "suite")]
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
