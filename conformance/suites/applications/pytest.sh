@@ -1,6 +1,6 @@
 #!/bin/sh
-# The pytest example of docs/api.md passes, fails when its expectation is false, and leaves
-# no lab behind either way.
+# The first pytest example of docs/guides/ci.md passes, fails when its expectation is false, and
+# leaves no lab behind either way.
 #
 #   conformance/suites/applications/pytest.sh PROGRAM
 #
@@ -19,9 +19,9 @@ export PATH="$folder/bin:$PATH" LOOKSALIVE_STATE="$folder/labs"
 cp -r "$checkout/docs/examples/tests" "$folder/"
 cd "$folder/tests"
 
-pytest-3 -q
-sed -i 's/node: changed, within: 1m/failovers: 9/' test_*.py
-if pytest-3 -q >"$folder/broken.log"; then
+pytest-3 -q test_failover.py
+sed -i 's/node: changed, within: 1m/failovers: 9/' test_failover.py
+if pytest-3 -q -x test_failover.py >"$folder/broken.log"; then
     echo "a test with a false expectation has passed" >&2
     exit 1
 fi

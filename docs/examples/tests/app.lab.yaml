@@ -1,7 +1,5 @@
 lab: 6
 name: app
-vars:
-  command: { default: sleep 3600 }
 networks: { lan: { subnet: 10.10.1.0/24 } }
 nodes: { "n[1-3]": { networks: [lan] } }
 cluster:
@@ -12,4 +10,4 @@ cluster:
   roles:
     app:
       resources:
-        server: { type: generic-application, command: "${var.command}" }
+        server: { type: generic-application, command: "sh -c 'touch started; exec sleep 3600'" }

@@ -180,6 +180,21 @@ fn whole_labs_pass_and_commands_print_what_is_shown() {
 }
 
 #[test]
+fn the_guide_for_ci_shows_the_files_that_are_tested() {
+    let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs");
+    let page = fs::read_to_string(docs.join("guides/ci.md")).unwrap();
+    let mut files = 0;
+    for (language, text) in blocks(&page) {
+        if let Some((_, name)) = language.split_once(' ') {
+            let file = fs::read_to_string(docs.join("examples/tests").join(name)).unwrap();
+            assert!(file.ends_with(&text), "{name}");
+            files += 1;
+        }
+    }
+    assert_eq!(files, 4);
+}
+
+#[test]
 fn every_command_and_flag_of_an_example_exists() {
     let mut count = 0;
     for (page, blocks) in pages() {
