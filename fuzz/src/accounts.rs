@@ -8,12 +8,11 @@ use std::sync::LazyLock;
 
 use base::{Rng, WallTime};
 use directory::Entropy;
-use directory::crypto::nt_hash;
 use directory::gss::{Acceptor, Step};
 use directory::kerberos::{self, Transport};
 use directory::ldap::{Connection, datagram};
 use directory::logon::{Authority, Logon, Progress};
-use directory::ntlm::Names;
+use directory::ntlm::{Denial, Names, Response, Validated};
 use directory::store::{Call, Caller, Domain, Name, NewObject, Store};
 
 /// The time of every run.
@@ -149,8 +148,8 @@ impl Authority for Server {
         self.acceptor.accept(&mut self.store, token, now, entropy)
     }
 
-    fn hash_of(&mut self, user: &str) -> Option<Vec<u8>> {
-        (user == "administrator").then(|| nt_hash("Secret.1234").to_vec())
+    fn validate(&mut self, response: &Response) -> Result<Validated, Denial> {
+        Ok(response.validate(&self.store, NOW)?)
     }
 
     fn admits_anybody(&self) -> bool {

@@ -7,8 +7,8 @@
 use crate::Entropy;
 use crate::der;
 use crate::gss::spnego::{self, COMPLETED, INCOMPLETE, Offer, REQUEST_MIC, envelope};
-use crate::gss::{Established, MAX_TOKEN_BYTES, Step};
-use crate::ntlm::{self, Challenge, Names, Proven};
+use crate::gss::{Established, MAX_TOKEN_BYTES, Rejection, Step};
+use crate::ntlm::{self, Challenge, Denial, Names, Proven, Response, Validated};
 use base::WallTime;
 
 /// A server's means of verifying its clients.
@@ -19,8 +19,11 @@ pub trait Authority {
     fn takes_tickets(&self) -> bool;
     /// Verifies a token of the Kerberos mechanism.
     fn ticket(&mut self, token: &[u8], now: WallTime, entropy: &mut dyn Entropy) -> Step;
-    /// Returns the hash of a user's password ([`crate::crypto::nt_hash`]).
-    fn hash_of(&mut self, user: &str) -> Option<Vec<u8>>;
+    /// Validates a user's NTLM response, which may take as long as a domain controller does.
+    ///
+    /// # Errors
+    /// The user is not admitted, or nobody can tell.
+    fn validate(&mut self, response: &Response) -> Result<Validated, Denial>;
     /// Returns whether anonymous clients are allowed.
     fn admits_anybody(&self) -> bool;
 }
@@ -32,9 +35,33 @@ pub enum Progress {
     Continue(Vec<u8>),
     /// The client is authenticated.
     Done(Client),
-    /// Authentication failed; with an error token for the client, if there is one.
-    Refused(Option<Vec<u8>>),
+    /// Authentication failed.
+    Refused(Refusal),
 }
+
+/// The reason why a logon failed, for the server's log.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Refusal {
+    /// A token is malformed or of an unknown mechanism, or a ticket is not valid.
+    #[error(transparent)]
+    Token(#[from] Rejection),
+    /// NTLM has failed.
+    #[error("{denial}")]
+    Password {
+        /// The user name as the client sent it, if it can be read.
+        user: Option<String>,
+        /// The reason.
+        denial: Denial,
+    },
+    /// The client is anonymous.
+    #[error("anonymous clients are not admitted")]
+    Anonymous,
+    /// The client's signature of its list of mechanisms is wrong or missing.
+    #[error("the list of mechanisms is not signed by the client")]
+    UnsignedList,
+}
+
+const MALFORMED: Progress = Progress::Refused(Refusal::Token(Rejection::Malformed));
 
 /// A client that has logged on.
 #[derive(Clone, PartialEq, Eq)]
@@ -98,13 +125,13 @@ impl Logon {
         entropy: &mut dyn Entropy,
     ) -> Progress {
         if token.len() > MAX_TOKEN_BYTES {
-            return Progress::Refused(None);
+            return MALFORMED;
         }
         if ntlm::is_message(token) {
             return self.ntlm(authority, token, None, now, entropy);
         }
         if !der::is_shallow(token) {
-            return Progress::Refused(None);
+            return MALFORMED;
         }
         if let Some(offer) = Offer::parse(token) {
             return self.choose(authority, &offer, now, entropy);
@@ -114,7 +141,7 @@ impl Logon {
                 self.inner(authority, &inner, mic.as_deref(), now, entropy)
             }
             _ if authority.takes_tickets() => self.ticket(authority, token, None, now, entropy),
-            _ => Progress::Refused(None),
+            _ => MALFORMED,
         }
     }
 
@@ -126,7 +153,7 @@ impl Logon {
         entropy: &mut dyn Entropy,
     ) -> Progress {
         let Some((at, mechanism, is_ntlm)) = offer.first_of(authority.takes_tickets()) else {
-            return Progress::Refused(Some(spnego::reject()));
+            return Progress::Refused(Rejection::NoMechanism.into());
         };
         self.challenge = None;
         self.offer = Some(Choice {
@@ -169,7 +196,7 @@ impl Logon {
         match authority.ticket(token, now, entropy) {
             Step::Established(established) => self.finish(Proof::Ticket(established), mic),
             Step::Continue(token) => Progress::Continue(token),
-            Step::Rejected { token, .. } => Progress::Refused(token),
+            Step::Rejected { reason, .. } => Progress::Refused(reason.into()),
         }
     }
 
@@ -183,7 +210,7 @@ impl Logon {
     ) -> Progress {
         let Some(challenge) = self.challenge.take() else {
             let Some(challenge) = Challenge::new(token, authority.names(), now, entropy) else {
-                return Progress::Refused(None);
+                return MALFORMED;
             };
             let message = challenge.message().to_vec();
             self.challenge = Some(challenge);
@@ -195,11 +222,15 @@ impl Logon {
                 None => message,
             });
         };
-        let proven = challenge.verify(token, &mut |user| authority.hash_of(user));
-        let admitted = |it: &Proven| it.user.is_some() || authority.admits_anybody();
-        match proven.filter(admitted) {
-            Some(proven) => self.finish(Proof::Password(proven), mic),
-            None => Progress::Refused(None),
+        match challenge.verify(token, &mut |response| authority.validate(response)) {
+            Ok(proven) if proven.user.is_some() || authority.admits_anybody() => {
+                self.finish(Proof::Password(proven), mic)
+            }
+            Ok(_) => Progress::Refused(Refusal::Anonymous),
+            Err(denial) => Progress::Refused(Refusal::Password {
+                user: ntlm::user_of(token),
+                denial,
+            }),
         }
     }
 
@@ -214,7 +245,7 @@ impl Logon {
                 None => !choice.is_signed,
             };
             if has_key && !is_right {
-                return Progress::Refused(None);
+                return Progress::Refused(Refusal::UnsignedList);
             }
             let signs = has_key && (choice.is_signed || mic.is_some());
             let ours = signs.then(|| proof.sign(&choice.list));

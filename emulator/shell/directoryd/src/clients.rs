@@ -9,7 +9,7 @@ use directory::computer::{Computer, Kept, Next, PASSWORD_AGE, Role, Settings, ex
 use directory::crypto::nt_hash;
 use directory::gss::{Acceptor, Rejection, Step};
 use directory::logon::Authority;
-use directory::ntlm::Names;
+use directory::ntlm::{Denial, Names, Response, Validated};
 use directory::store::{Call, Caller, Guid, Store};
 use shares::Admission;
 
@@ -127,13 +127,13 @@ impl Authority for OfServer {
         })
     }
 
-    fn hash_of(&mut self, user: &str) -> Option<Vec<u8>> {
-        if self.admits_anybody && user.eq_ignore_ascii_case(GUEST) {
-            return Some(nt_hash(""));
+    fn validate(&mut self, response: &Response) -> Result<Validated, Denial> {
+        if self.admits_anybody && response.user.eq_ignore_ascii_case(GUEST) {
+            return Ok(response.check(GUEST, &nt_hash(""))?);
         }
         let now = self.accounts.now();
-        let hash = self.accounts.ask(|store, _| store.nt_hash_of(user, now));
-        hash.flatten()
+        let validated = self.accounts.ask(|store, _| response.validate(store, now));
+        Ok(validated.ok_or(Denial::NoController)??)
     }
 
     fn admits_anybody(&self) -> bool {

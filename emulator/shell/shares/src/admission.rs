@@ -1,7 +1,9 @@
 //! Logon rules for the virtual servers of a machine that is not a domain controller: anonymous
-//! clients are accepted, and so are Kerberos tickets once the server's own password is known.
+//! clients are accepted, and so are Kerberos tickets once the server's own password is known. A
+//! user's password is checked by a domain controller.
 
 use std::collections::BTreeMap;
+use std::fmt::Debug;
 use std::sync::Arc;
 
 use base::WallTime;
@@ -9,7 +11,8 @@ use directory::Entropy;
 use directory::crypto::nt_hash;
 use directory::gss::{Member, Rejection, Step};
 use directory::logon::Authority;
-use directory::ntlm::Names;
+use directory::ntlm::{Denial, Names, Response, Validated, decode_reply};
+use directory::store::LogonFailure;
 use parking_lot::Mutex;
 
 use crate::proxy::Admission;
@@ -29,13 +32,31 @@ struct Kept {
     keys: Arc<Member>,
 }
 
-/// An [`Admission`] that accepts anonymous clients and guests, as well as valid tickets.
+/// A machine's way to a domain controller, for NTLM logons.
+pub trait Controller: Debug + Send + Sync {
+    /// Sends an encoded [`Response`], and waits for the reply; `None` if none comes. Clients that
+    /// log on at the same time call it from different threads.
+    fn ask(&self, request: Vec<u8>) -> Option<Vec<u8>>;
+}
+
+/// An [`Admission`] that accepts anonymous clients and guests, as well as valid tickets. By default
+/// it has no controller, and so knows no user's password.
 #[derive(Debug, Clone, Default)]
 pub struct Everybody {
     keys: Arc<Mutex<Keys>>,
+    controller: Option<Arc<dyn Controller>>,
 }
 
 impl Everybody {
+    /// Creates an admission that also accepts the passwords that a controller confirms.
+    #[must_use]
+    pub fn with(controller: Arc<dyn Controller>) -> Self {
+        Self {
+            keys: Arc::default(),
+            controller: Some(controller),
+        }
+    }
+
     /// Sets the password of a virtual server's computer object. Deriving the keys of a new password
     /// takes milliseconds.
     pub fn set_password(&self, server: &str, domain: &str, password: &str) {
@@ -62,6 +83,7 @@ impl Admission for Everybody {
         Box::new(OfServer {
             names: Names::alone(server),
             keys: known.unwrap_or_default(),
+            controller: self.controller.clone(),
         })
     }
 }
@@ -69,6 +91,7 @@ impl Admission for Everybody {
 struct OfServer {
     names: Names,
     keys: Vec<Kept>,
+    controller: Option<Arc<dyn Controller>>,
 }
 
 impl Authority for OfServer {
@@ -97,8 +120,14 @@ impl Authority for OfServer {
         }
     }
 
-    fn hash_of(&mut self, user: &str) -> Option<Vec<u8>> {
-        user.eq_ignore_ascii_case(GUEST).then(|| nt_hash(""))
+    fn validate(&mut self, response: &Response) -> Result<Validated, Denial> {
+        if response.user.eq_ignore_ascii_case(GUEST) {
+            return Ok(response.check(GUEST, &nt_hash(""))?);
+        }
+        let controller = self.controller.as_ref().ok_or(LogonFailure::NoAccount)?;
+        let reply = controller.ask(response.encode());
+        let validated = reply.as_deref().and_then(decode_reply);
+        Ok(validated.ok_or(Denial::NoController)??)
     }
 
     fn admits_anybody(&self) -> bool {

@@ -30,7 +30,7 @@ mod spelling;
 mod tests;
 mod volume;
 
-pub use admission::Everybody;
+pub use admission::{Controller, Everybody};
 pub use disk::{BlockDisk, ImageFile, lay_out_blank};
 pub use loopback::Users;
 pub use lun::{Execute, Lun, LunAddress, LunError, PendingOutcome};

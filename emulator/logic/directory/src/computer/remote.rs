@@ -1,5 +1,5 @@
-//! Sends the requests about a cluster's computer object to a domain controller over Kerberos and
-//! LDAP.
+//! Sends a computer's requests to a domain controller over Kerberos and LDAP: those about a
+//! cluster's computer objects, and the NTLM logons of its clients.
 
 use base::WallTime;
 use rasn::types::{OctetString, SetOf};
@@ -15,7 +15,9 @@ use crate::Entropy;
 use crate::kerberos::Code;
 use crate::kerberos::client::{Account, Host, NoTicket};
 use crate::ldap::client::Session;
-use crate::store::{Change, Guid, Name, NewObject, Operation, Refusal};
+use crate::ldap::pass_through;
+use crate::ntlm::{Response, Validated, decode_reply};
+use crate::store::{Change, Guid, LogonFailure, Name, NewObject, Operation, Refusal};
 
 /// The transport to a domain controller. Each method returns `None` if no answer comes.
 pub trait Wire {
@@ -68,6 +70,30 @@ impl Remote {
             },
             ask,
         )
+    }
+
+    /// Has the controller validate a client's response to a challenge of `server`. Returns `None`
+    /// if the controller does not answer that server.
+    pub fn validate(
+        &mut self,
+        wire: &mut dyn Wire,
+        server: &Account,
+        response: &Response,
+        now: WallTime,
+        entropy: &mut dyn Entropy,
+    ) -> Option<Result<Validated, LogonFailure>> {
+        let mut request = Request {
+            remote: self,
+            wire,
+            caller: server,
+            asked_at: now,
+            now,
+            entropy,
+        };
+        match request.exchange(pass_through::request(response))?.pop()? {
+            ProtocolOp::ExtendedResp(answer) => decode_reply(&answer.response_value?),
+            _ => None,
+        }
     }
 }
 

@@ -393,3 +393,24 @@ fn without_an_answer_the_event_tells_what_was_not_done() {
         assert_eq!(event(next), (number, status::NO_SUCH_DOMAIN));
     }
 }
+
+#[test]
+fn a_server_gets_the_same_result_of_a_logon_over_the_wire() {
+    let mut lab = crate::kerberos::tests::Lab::new();
+    let server = Account::of(&mut lab.store, lab.vs1, lab.now).unwrap();
+    let mut wire = Controller {
+        store: lab.store.clone(),
+        now: lab.now,
+        rng: Rng::new(13, 0),
+        connection: Connection::new(),
+        unread: Vec::new(),
+    };
+    let mut remote = Remote::new("corp.example", "dc1.corp.example");
+    for (password, is_right) in [("Secret.123", true), ("Secret.124", false)] {
+        let response = crate::ntlm::tests::response("VS1", "alice", password);
+        let direct = response.validate(&lab.store, lab.now);
+        assert_eq!(direct.is_ok(), is_right);
+        let passed = remote.validate(&mut wire, &server, &response, lab.now, &mut lab.rng);
+        assert_eq!(passed, Some(direct));
+    }
+}

@@ -7,7 +7,7 @@ use crate::Entropy;
 use crate::gss::spnego::Offer;
 use crate::gss::{Acceptor, Context, Established, Flags, Rejection, Step};
 use crate::logon::{Authority, Client, Logon, Progress};
-use crate::ntlm::{self, Names};
+use crate::ntlm::{self, Denial, Names, Response, Validated};
 use crate::store::{Guid, Store};
 use base::WallTime;
 use rasn_ldap::{AuthenticationChoice, BindRequest, BindResponse, ResultCode, SaslCredentials};
@@ -170,7 +170,7 @@ fn prefers_ntlm(token: &[u8]) -> bool {
 
 /// Processes the client's next NTLM token, bare or in SPNEGO.
 pub(super) fn by_ntlm(
-    store: &mut Store,
+    store: &Store,
     mut logon: Box<Logon>,
     token: &[u8],
     now: WallTime,
@@ -191,7 +191,7 @@ pub(super) fn by_ntlm(
 fn bind_client(store: &Store, client: Client) -> Outcome {
     let session = client.password.as_ref().and_then(ntlm::Proven::session);
     let layer = session.map_or(Layer::None, |session| Layer::Password(Box::new(session)));
-    let account = client.user.and_then(|user| store.by_any_name(&user));
+    let account = client.user.and_then(|user| store.by_account(&user));
     let account = account.map(|object| object.guid);
     Outcome::bound(
         Some(client.token).filter(|it| !it.is_empty()),
@@ -203,7 +203,7 @@ fn bind_client(store: &Store, client: Client) -> Outcome {
 /// The domain controller, for clients that log on by NTLM.
 struct Controller<'a> {
     names: Names,
-    store: &'a mut Store,
+    store: &'a Store,
     now: WallTime,
 }
 
@@ -224,8 +224,8 @@ impl Authority for Controller<'_> {
         }
     }
 
-    fn hash_of(&mut self, user: &str) -> Option<Vec<u8>> {
-        self.store.nt_hash_of(user, self.now)
+    fn validate(&mut self, response: &Response) -> Result<Validated, Denial> {
+        Ok(response.validate(self.store, self.now)?)
     }
 
     fn admits_anybody(&self) -> bool {

@@ -5,7 +5,7 @@ use super::bind::{self, Bound, Pending};
 use super::controls::Controls;
 use super::layer::Layer;
 use super::sicily::{self, Choice};
-use super::{MAX_MESSAGE_BYTES, answer, decode, search, write};
+use super::{MAX_MESSAGE_BYTES, answer, decode, pass_through, search, write};
 use crate::Entropy;
 use crate::der;
 use crate::store::{Call, Caller, Object, Store};
@@ -277,7 +277,7 @@ fn perform(
     if let ProtocolOp::ExtendedReq(request) = operation {
         return answer::encode_all(
             id,
-            vec![Answer::Other(extended(store, request, call.caller))],
+            vec![Answer::Other(extended(store, request, call))],
             None,
         );
     }
@@ -312,12 +312,15 @@ fn perform(
     answer::encode_all(id, vec![Answer::Other(answer)], None)
 }
 
-fn extended(store: &Store, request: &ExtendedRequest, caller: Caller) -> ProtocolOp {
+fn extended(store: &Store, request: &ExtendedRequest, call: &Call<'_>) -> ProtocolOp {
+    if request.request_name[..] == *pass_through::OID.as_bytes() {
+        return pass_through::answer(store, request, call);
+    }
     if request.request_name[..] != *WHO_AM_I.as_bytes() {
         let text = "the extended operation is not known here";
         return answer::extended(answer::result(ResultCode::ProtocolError, text), None);
     }
-    let account = match caller {
+    let account = match call.caller {
         Caller::Account(guid) => store.object(guid).and_then(Object::account_name),
         Caller::Anonymous | Caller::System => None,
     };

@@ -13,6 +13,7 @@ mod entry;
 mod filter;
 mod layer;
 mod netlogon;
+pub(crate) mod pass_through;
 mod range;
 mod root;
 mod search;

@@ -5,8 +5,10 @@
 //! 1, and domains other than the directory's.
 
 mod session;
+mod validation;
 
 pub use session::SessionSecurity;
+pub use validation::{Response, Validated, decode_reply, encode_reply};
 
 use hmac::{Hmac, Mac};
 use md5::Md5;
@@ -14,6 +16,7 @@ use md5::Md5;
 use crate::Entropy;
 use crate::crypto::arcfour::apply;
 use crate::moment::file_time;
+use crate::store::LogonFailure;
 use base::WallTime;
 use session::{FROM_CLIENT, TO_CLIENT, Way};
 
@@ -70,7 +73,7 @@ pub struct Names {
     pub domain: String,
     /// Its NetBIOS name.
     pub computer: String,
-    /// Its name in DNS, `dc1.corp.example`; empty without one.
+    /// Its name in DNS, `dc1.corp.example`; for a standalone server, without a domain.
     pub dns: String,
 }
 
@@ -81,9 +84,26 @@ impl Names {
         Self {
             domain: server.to_uppercase(),
             computer: server.to_uppercase(),
-            dns: String::new(),
+            dns: server.to_lowercase(),
         }
     }
+}
+
+/// The reason why a client's AUTHENTICATE message was refused.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Denial {
+    /// The message is malformed, or its response is absent or of version 1.
+    #[error("the client has sent no NTLMv2 response")]
+    NoResponse,
+    /// The name or password is wrong, or the account cannot be used.
+    #[error(transparent)]
+    Account(#[from] LogonFailure),
+    /// The server could not have the response validated.
+    #[error("no domain controller answers")]
+    NoController,
+    /// The MIC is wrong.
+    #[error("the signature of the NTLM messages is wrong")]
+    WrongMic,
 }
 
 /// A challenge that was sent, kept to verify the client's response.
@@ -97,7 +117,7 @@ pub struct Challenge {
 /// A client whose response was verified.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Proven {
-    /// The user name as the client sent it; `None` for an anonymous client.
+    /// The logon name of the account; `None` for an anonymous client.
     pub user: Option<String>,
     /// The session key; zero for an anonymous client.
     pub key: Digest16,
@@ -110,6 +130,12 @@ pub struct Proven {
 #[must_use]
 pub fn is_message(token: &[u8]) -> bool {
     token.starts_with(SIGNATURE)
+}
+
+/// Returns the user name in an AUTHENTICATE message, as the client sent it.
+pub(crate) fn user_of(answer: &[u8]) -> Option<String> {
+    let user = field(answer, USER_FIELD).filter(|_| kind(answer) == Some(AUTHENTICATE));
+    user.map(narrow)
 }
 
 impl Challenge {
@@ -129,18 +155,13 @@ impl Challenge {
             let length = u16::try_from(value.len()).unwrap_or_default();
             [&id.to_le_bytes()[..], &length.to_le_bytes(), value].concat()
         };
-        let dns = match names.dns.split_once('.') {
-            Some((_, domain)) => [
-                attribute(DNS_DOMAIN_NAME, &wide(domain)),
-                attribute(DNS_COMPUTER_NAME, &wide(&names.dns)),
-            ]
-            .concat(),
-            None => Vec::new(),
-        };
+        // Clients rely on both DNS names, so a standalone server is its own domain here too.
+        let dns_domain = names.dns.split_once('.').map(|(_, domain)| domain);
         let information = [
             attribute(DOMAIN_NAME, &target),
             attribute(COMPUTER_NAME, &wide(&names.computer)),
-            dns,
+            attribute(DNS_DOMAIN_NAME, &wide(dns_domain.unwrap_or(&names.dns))),
+            attribute(DNS_COMPUTER_NAME, &wide(&names.dns)),
             attribute(TIMESTAMP, &file_time(now).to_le_bytes()),
             attribute(0, &[]),
         ]
@@ -169,53 +190,56 @@ impl Challenge {
         &self.sent
     }
 
-    /// Verifies the client's AUTHENTICATE message. `hash_of` returns a user's hash
-    /// ([`crate::crypto::nt_hash`]).
+    /// Verifies the client's AUTHENTICATE message. `validate` checks the response of a client that
+    /// is not anonymous.
+    ///
+    /// # Errors
+    /// The message is malformed or has been changed, or `validate` fails.
     pub fn verify(
         &self,
         answer: &[u8],
-        hash_of: &mut dyn FnMut(&str) -> Option<Vec<u8>>,
-    ) -> Option<Proven> {
-        let flags = word(answer, 60).filter(|_| kind(answer) == Some(AUTHENTICATE))?;
-        let response = field(answer, 20)?;
-        let user = field(answer, 36)?;
-        if user.is_empty() && response.is_empty() {
-            let key = [0; LENGTH];
-            return Some(Proven {
+        validate: &mut dyn FnMut(&Response) -> Result<Validated, Denial>,
+    ) -> Result<Proven, Denial> {
+        let flags = word(answer, 60).filter(|_| kind(answer) == Some(AUTHENTICATE));
+        let flags = flags.ok_or(Denial::NoResponse)?;
+        let is_empty = |at| field(answer, at).is_some_and(<[u8]>::is_empty);
+        if is_empty(USER_FIELD) && is_empty(RESPONSE_FIELD) {
+            return Ok(Proven {
                 user: None,
-                key,
+                key: [0; LENGTH],
                 flags,
                 signed: 0,
             });
         }
-        let domain = narrow(field(answer, 28)?);
-        let user = narrow(user);
-        // Compute the proof for an unknown user too, so that timing does not reveal which users
-        // exist.
-        let hash = hash_of(&user);
-        let owner = owner_key(hash.as_deref().unwrap_or(&[0; LENGTH]), &user, &domain);
-        let (proof, blob) = response.split_at_checked(LENGTH)?;
-        let expected = digest(&owner, &[&self.nonce, blob]);
-        let differs = proof
-            .iter()
-            .zip(expected)
-            .fold(0, |all, (a, b)| all | a ^ b);
-        if differs != 0 || hash.is_none() {
-            return None;
-        }
-        let mut key = digest(&owner, &[&expected]);
+        let response = self.response(answer).ok_or(Denial::NoResponse)?;
+        let Validated { account, mut key } = validate(&response)?;
         if flags & flags::KEY_EXCHANGE != 0 && flags & (flags::SIGN | flags::SEAL) != 0 {
-            let mut chosen: Digest16 = field(answer, 52)?.try_into().ok()?;
+            let chosen = field(answer, 52).and_then(|it| Digest16::try_from(it).ok());
+            let mut chosen = chosen.ok_or(Denial::NoResponse)?;
             apply(&key, &mut chosen);
             key = chosen;
         }
-        let proven = Proven {
-            user: Some(user),
+        if has_mic(&response.blob) && !self.is_signed(answer, &key) {
+            return Err(Denial::WrongMic);
+        }
+        Ok(Proven {
+            user: Some(account),
             key,
             flags,
             signed: 0,
-        };
-        (!has_mic(blob) || self.is_signed(answer, &key)).then_some(proven)
+        })
+    }
+
+    /// Reads the NTLMv2 response of an AUTHENTICATE message.
+    fn response(&self, answer: &[u8]) -> Option<Response> {
+        let (proof, blob) = field(answer, RESPONSE_FIELD)?.split_first_chunk()?;
+        (blob.len() >= HEADER_OF_BLOB).then_some(Response {
+            user: user_of(answer)?,
+            domain: narrow(field(answer, 28)?),
+            nonce: self.nonce,
+            proof: *proof,
+            blob: blob.to_vec(),
+        })
     }
 
     /// Verifies the MIC over all three messages, which proves that the first two were not modified.
@@ -290,14 +314,19 @@ pub fn answer(
     let owner = owner_key(hash, user, "");
     let proof = digest(&owner, &[nonce, &blob]);
     let mut message = Message::new(AUTHENTICATE, MIC.end);
-    message.field(20, &[&proof[..], &blob].concat());
-    message.field(36, &wide(user));
+    message.field(RESPONSE_FIELD, &[&proof[..], &blob].concat());
+    message.field(USER_FIELD, &wide(user));
     let agreed = flags::UNICODE | flags::NTLM | flags::EXTENDED_SECURITY | flags::TARGET_INFO;
     message.put(60, &agreed.to_le_bytes());
     Some(message.0)
 }
 
 const HEADER_OF_CHALLENGE: usize = 56;
+/// The length of a client's data before its attributes.
+const HEADER_OF_BLOB: usize = 28;
+/// The positions of two fields of an AUTHENTICATE message.
+const RESPONSE_FIELD: usize = 20;
+const USER_FIELD: usize = 36;
 
 /// A message being built: a header of fixed length, then the payload that its fields point to.
 struct Message(Vec<u8>);
@@ -359,20 +388,24 @@ fn place_of_mic(answer: &[u8]) -> std::ops::Range<usize> {
 
 /// Returns whether the attributes in a client's response say that its message has a MIC.
 fn has_mic(blob: &[u8]) -> bool {
-    let mut rest = blob.get(28..).unwrap_or_default();
-    while let Some((head, tail)) = rest.split_first_chunk::<4>() {
+    let flags = attribute(blob, FLAGS).and_then(|value| word(value, 0));
+    flags.is_some_and(|flags| flags & HAS_MIC != 0)
+}
+
+/// Returns the value of an attribute in a client's response.
+fn attribute(blob: &[u8], wanted: u16) -> Option<&[u8]> {
+    let mut rest = blob.get(HEADER_OF_BLOB..)?;
+    loop {
+        let (head, tail) = rest.split_first_chunk::<4>()?;
         let id = u16::from_le_bytes([head[0], head[1]]);
         let length = usize::from(u16::from_le_bytes([head[2], head[3]]));
-        let Some((value, next)) = tail.split_at_checked(length) else {
-            return false;
-        };
+        let (value, next) = tail.split_at_checked(length)?;
         match id {
-            0 => return false,
-            FLAGS => return word(value, 0).is_some_and(|flags| flags & HAS_MIC != 0),
+            0 => return None,
+            _ if id == wanted => return Some(value),
             _ => rest = next,
         }
     }
-    false
 }
 
 fn wide(text: &str) -> Vec<u8> {
@@ -401,27 +434,57 @@ fn digest(key: &[u8], pieces: &[&[u8]]) -> Digest16 {
 }
 
 #[cfg(test)]
-mod tests {
+pub(crate) mod tests {
     use super::*;
     use crate::crypto::nt_hash;
+    use crate::kerberos::tests::Lab;
+    use crate::store::{Call, Caller, Fault};
     use base::Rng;
 
     const NOW: WallTime = WallTime(1_800_000_000_000);
 
-    fn log_on(password: &str) -> Option<Proven> {
+    /// Returns a user's response to a challenge of a server.
+    pub(crate) fn response(server: &str, user: &str, password: &str) -> Response {
         let mut rng = Rng::new(5, 0);
-        let challenge = Challenge::new(&ask(), &Names::alone("FS1"), NOW, &mut rng).unwrap();
-        let answer = answer(challenge.message(), "anna", &nt_hash(password), &mut rng).unwrap();
-        let hash = |user: &str| (user == "anna").then(|| nt_hash("Secret.123"));
-        challenge.verify(&answer, &mut { hash })
+        let challenge = Challenge::new(&ask(), &Names::alone(server), NOW, &mut rng).unwrap();
+        let answer = answer(challenge.message(), user, &nt_hash(password), &mut rng).unwrap();
+        challenge.response(&answer).unwrap()
+    }
+
+    /// Returns the account, after the request and the reply have been encoded and decoded.
+    fn log_on(lab: &Lab, user: &str, password: &str) -> Result<String, LogonFailure> {
+        let request = response("VS1", user, password).encode();
+        let reply = Response::decode(&request)
+            .unwrap()
+            .validate(&lab.store, NOW);
+        assert_eq!(decode_reply(&encode_reply(&reply)).as_ref(), Some(&reply));
+        reply.map(|it| it.account)
     }
 
     #[test]
-    fn who_knows_the_password_is_who_it_says() {
-        let proven = log_on("Secret.123").unwrap();
-        assert_eq!(proven.user.as_deref(), Some("anna"));
-        assert_ne!(proven.key, [0; 16]);
-        assert_eq!(log_on("Secret.124"), None);
+    fn every_form_of_a_name_is_the_same_account() {
+        let lab = Lab::new();
+        for name in ["alice", "ALICE", "CORP\\alice", "alice@CORP.EXAMPLE"] {
+            assert_eq!(log_on(&lab, name, "Secret.123").as_deref(), Ok("alice"));
+            let wrong = log_on(&lab, name, "Secret.124");
+            assert_eq!(wrong, Err(LogonFailure::WrongPassword));
+        }
+        for name in ["bob", "", "alice@other.example"] {
+            let unknown = log_on(&lab, name, "Secret.123");
+            assert_eq!(unknown, Err(LogonFailure::NoAccount));
+        }
+    }
+
+    #[test]
+    fn only_the_right_password_shows_that_an_account_is_disabled() {
+        let mut lab = Lab::new();
+        let mut call = Call::new(Caller::System, NOW, &mut lab.rng);
+        let fault = Fault::Disabled("alice".to_owned());
+        lab.store.fail(&fault, &mut call).unwrap();
+        let right = log_on(&lab, "alice", "Secret.123");
+        assert_eq!(right, Err(LogonFailure::Disabled));
+        let wrong = log_on(&lab, "alice", "Secret.124");
+        assert_eq!(wrong, Err(LogonFailure::WrongPassword));
     }
 
     /// The vectors of MS-NLMP 4.2.4, whose user is `User` of `Domain` with the password `Password`.
@@ -438,11 +501,14 @@ mod tests {
         let fs1 = Names::alone("FS1");
         assert!(Challenge::new(b"NTLMSSP\0", &fs1, NOW, &mut rng).is_none());
         let challenge = Challenge::new(&ask(), &fs1, NOW, &mut rng).unwrap();
-        let mut nobody = |_: &str| Some(nt_hash(""));
+        let mut nobody = |it: &Response| Ok(it.check("anna", &nt_hash(""))?);
         let whole = answer(challenge.message(), "anna", &nt_hash(""), &mut rng).unwrap();
-        assert!(challenge.verify(&whole, &mut nobody).is_some());
+        let proven = challenge.verify(&whole, &mut nobody).unwrap();
+        assert_eq!(proven.user.as_deref(), Some("anna"));
+        assert_ne!(proven.key, [0; 16]);
         for end in 0..whole.len() {
-            assert_eq!(challenge.verify(&whole[..end], &mut nobody), None, "{end}");
+            let refused = challenge.verify(&whole[..end], &mut nobody);
+            assert_eq!(refused, Err(Denial::NoResponse), "{end}");
         }
     }
 }

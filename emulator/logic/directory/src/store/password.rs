@@ -4,7 +4,6 @@ use super::modify::Operation;
 use super::object::{Object, control};
 use super::rights::{Call, Caller, Rights};
 use super::{Change, Guid, Refusal, Secrets, Sid, Store};
-use crate::crypto::EncryptionType;
 use crate::moment;
 use base::WallTime;
 use rasn_ldap::ResultCode;
@@ -48,6 +47,19 @@ impl LogonFailure {
             Self::MustChange => 0x773,
         }
     }
+
+    /// Returns the failure that has this [`Self::status`].
+    pub(crate) fn of_status(status: u32) -> Option<Self> {
+        let all = [
+            Self::NoAccount,
+            Self::WrongPassword,
+            Self::Disabled,
+            Self::PasswordExpired,
+            Self::AccountExpired,
+            Self::MustChange,
+        ];
+        all.into_iter().find(|it| it.status() == status)
+    }
 }
 
 impl Store {
@@ -70,17 +82,6 @@ impl Store {
         self.usable(object, now)?;
         self.password_fresh(object, now)?;
         Ok(object.guid)
-    }
-
-    /// Returns the hash of a user's password for NTLM; `None` if the account cannot be used.
-    pub fn nt_hash_of(&mut self, user: &str, now: WallTime) -> Option<Vec<u8>> {
-        let object = self.by_any_name(user)?;
-        self.usable(object, now).ok()?;
-        self.password_fresh(object, now).ok()?;
-        let account = object.guid;
-        // The key of RC4 is the hash itself.
-        let key = self.key(account, EncryptionType::Rc4)?;
-        Some(key.bytes().to_vec())
     }
 
     /// Finds an object by any name form that a bind accepts, in Windows Server's order (MS-ADTS

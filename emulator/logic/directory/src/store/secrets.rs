@@ -75,6 +75,11 @@ impl Secrets {
         Some((key, true))
     }
 
+    /// Returns the hash of the password for NTLM, if the account has one.
+    pub(crate) fn nt_hash(&self) -> Option<&[u8]> {
+        Some(self.hash.as_slice()).filter(|it| !it.is_empty())
+    }
+
     /// Returns whether `password` is the account's.
     #[must_use]
     pub fn matches(&self, password: &str) -> bool {

@@ -4,7 +4,7 @@ use base::WallTime;
 use directory::Entropy;
 use directory::gss::Step;
 use directory::logon::Authority;
-use directory::ntlm::Names;
+use directory::ntlm::{Denial, Names, Response, Validated};
 
 /// Acts as `first`, and also accepts the Kerberos tickets of `alias`.
 pub(super) struct WithAlias {
@@ -30,8 +30,8 @@ impl Authority for WithAlias {
         }
     }
 
-    fn hash_of(&mut self, user: &str) -> Option<Vec<u8>> {
-        self.first.hash_of(user)
+    fn validate(&mut self, response: &Response) -> Result<Validated, Denial> {
+        self.first.validate(response)
     }
 
     fn admits_anybody(&self) -> bool {

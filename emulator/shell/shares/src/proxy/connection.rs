@@ -21,7 +21,7 @@ use super::gaps::Gap;
 use super::link::{Destination, FRAME_BYTES_MAX, Link, Waiting, read_frame};
 use super::message::{ERROR, FLAG_SIGNED, HEADER_BYTES, Header, chain, command, reply, status};
 use super::negotiate::{Identity, Negotiated, answer_to_smb_1};
-use super::{Proxy, now, now_as_file_time};
+use super::{Proxy, now, now_as_file_time, refusal};
 use crate::admission::GUEST;
 use crate::random::Random;
 
@@ -219,7 +219,7 @@ impl Connection {
         Header::SessionId.write(&mut request, id);
         let mut authority = self.proxy.authority();
         let token = &setup.security_buffer;
-        // Key derivation and the directory's disk writes may block.
+        // This may wait for a domain controller, while another thread serves the other clients.
         let progress = tokio::task::block_in_place(|| {
             logon.accept(authority.as_mut(), token, now(), &mut Random)
         });
@@ -237,9 +237,12 @@ impl Connection {
                 self.admit(&request, id, client, &transcript, is_strict != 0)
                     .await
             }
-            Progress::Refused(_) => {
+            Progress::Refused(why) => {
+                let server = &authority.names().computer;
+                let client = self.reader.peer_addr()?.ip();
+                tracing::warn!("{}", refusal::text(server, client, &why));
                 self.failures += 1;
-                self.refuse(&request, status::LOGON_FAILURE).await?;
+                self.refuse(&request, refusal::status(&why)).await?;
                 match self.failures < FAILURES_MAX {
                     true => Ok(()),
                     false => Err(broken()),

@@ -110,8 +110,53 @@ impl Handshake<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::proxy::talker::server;
+    use crate::proxy::talker::{TIMEOUT, server};
+    use crate::{Controller, Everybody, Shares, Users};
+    use directory::crypto::nt_hash;
+    use std::net::SocketAddr;
+    use std::sync::{Arc, Barrier};
     use tokio::net::TcpStream;
+
+    /// A controller that does not answer. It meets the test when it is asked, and again to give up.
+    #[derive(Debug)]
+    struct Silent(Barrier);
+
+    impl Controller for Silent {
+        fn ask(&self, _request: Vec<u8>) -> Option<Vec<u8>> {
+            self.0.wait();
+            self.0.wait();
+            None
+        }
+    }
+
+    async fn log_on_at(at: SocketAddr, user: &str, password: &str) -> Result<(), String> {
+        let (mut reader, mut writer) = TcpStream::connect(at).await.unwrap().into_split();
+        let hash = nt_hash(password);
+        let done = log_on(&mut reader, &mut writer, user, &hash);
+        let done = tokio::time::timeout(TIMEOUT, done).await.unwrap();
+        done.map(drop).map_err(|error| error.to_string())
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+    async fn a_silent_controller_holds_up_only_the_clients_that_need_it() {
+        const USERS: usize = 3;
+        let controller = Arc::new(Silent(Barrier::new(USERS + 1)));
+        let admission = Everybody::with(controller.clone());
+        let shares = Shares::new(Arc::new(admission), Users::Owner);
+        let at = shares.bring_online("FS1", ([127, 0, 0, 1], 0).into());
+        let at = at.await.unwrap();
+        let users = [(); USERS].map(|()| tokio::spawn(log_on_at(at, "anna", "Secret.123")));
+        controller.0.wait();
+        let guest = log_on_at(at, "guest", "").await;
+        let wrong = log_on_at(at, "guest", "wrong").await;
+        controller.0.wait();
+        assert_eq!(guest, Ok(()));
+        assert_eq!(wrong.unwrap_err(), "the server answers 0xc000006d");
+        for user in users {
+            let refused = user.await.unwrap().unwrap_err();
+            assert_eq!(refused, "the server answers 0xc000005e");
+        }
+    }
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn a_client_that_offers_2_0_2_in_a_message_of_smb_1_logs_on() {
@@ -137,7 +182,7 @@ mod tests {
         };
         // A client may send ECHO before it logs on (MS-SMB2 3.3.5.17).
         handshake.ask(command::ECHO, &[4, 0, 0, 0]).await.unwrap();
-        let hash = directory::crypto::nt_hash("");
+        let hash = nt_hash("");
         handshake.prove("guest", &hash).await.unwrap();
         assert_ne!(handshake.session, 0);
     }

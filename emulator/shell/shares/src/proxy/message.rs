@@ -44,7 +44,10 @@ pub(super) mod status {
     pub(in super::super) const ACCESS_DENIED: u32 = 0xc000_0022;
     pub(in super::super) const OBJECT_NAME_NOT_FOUND: u32 = 0xc000_0034;
     pub(in super::super) const LOCK_NOT_GRANTED: u32 = 0xc000_0055;
+    pub(in super::super) const NO_LOGON_SERVERS: u32 = 0xc000_005e;
     pub(in super::super) const LOGON_FAILURE: u32 = 0xc000_006d;
+    pub(in super::super) const PASSWORD_EXPIRED: u32 = 0xc000_0071;
+    pub(in super::super) const ACCOUNT_DISABLED: u32 = 0xc000_0072;
     pub(in super::super) const RANGE_NOT_LOCKED: u32 = 0xc000_007e;
     pub(in super::super) const INSUFFICIENT_RESOURCES: u32 = 0xc000_009a;
     pub(in super::super) const NOT_SUPPORTED: u32 = 0xc000_00bb;
@@ -52,7 +55,9 @@ pub(super) mod status {
     pub(in super::super) const REQUEST_NOT_ACCEPTED: u32 = 0xc000_00d0;
     pub(in super::super) const CANCELLED: u32 = 0xc000_0120;
     pub(in super::super) const FILE_CLOSED: u32 = 0xc000_0128;
+    pub(in super::super) const ACCOUNT_EXPIRED: u32 = 0xc000_0193;
     pub(in super::super) const USER_SESSION_DELETED: u32 = 0xc000_0203;
+    pub(in super::super) const PASSWORD_MUST_CHANGE: u32 = 0xc000_0224;
 }
 
 /// A numeric field of the header.

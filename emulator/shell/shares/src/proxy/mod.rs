@@ -20,6 +20,7 @@ mod message;
 mod negotiate;
 #[cfg(test)]
 mod noise;
+mod refusal;
 #[cfg(test)]
 mod talker;
 #[cfg(test)]
