@@ -131,7 +131,7 @@ impl Hold {
                 ToLab::Works => self.works().await,
                 // The agent does not need the sender's identity.
                 ToLab::Host { .. } | ToLab::Resource { .. } => continue,
-                ToLab::Control { .. } | ToLab::Failed(_) => continue,
+                ToLab::Control { .. } | ToLab::Failed(_) | ToLab::Logon { .. } => continue,
             };
             let answer = FromLab::Answer(outcome.err().unwrap_or(0));
             if stream::write(&mut stream, &answer).await.is_err() {

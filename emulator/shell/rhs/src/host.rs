@@ -307,7 +307,7 @@ impl Shared {
                     self.report(&HostReport::Name { resource, report });
                 }
             }
-            FromLab::Answer(_) | FromLab::Controlled(_) => {}
+            FromLab::Answer(_) | FromLab::Controlled(_) | FromLab::LogonReply(_) => {}
         }
     }
 }

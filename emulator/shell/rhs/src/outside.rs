@@ -2,7 +2,8 @@
 //!
 //! The lab tracks which node serves each address and name on its networks. Each resource registers
 //! through its own connection, so the registration ends when the process does. A second kind of
-//! connection, one per host, carries injected faults.
+//! connection, one per host, carries injected faults. A third carries one logon of a client of
+//! the machine's server service.
 
 use std::io;
 use std::os::unix::net::UnixStream;
@@ -49,6 +50,15 @@ pub enum ToLab {
     },
     /// Reports a failure of the resource's program, for the lab's report. The lab does not answer.
     Failed(Failure),
+    /// The only message of its connection: asks the lab to pass a client's NTLM response to a
+    /// domain controller. The lab answers with `LogonReply`, or with an error if no
+    /// controller answers.
+    Logon {
+        /// The node whose server service asks.
+        node: NodeId,
+        /// The request for the controller.
+        request: Vec<u8>,
+    },
 }
 
 /// A failure of a resource's program, script or health check.
@@ -108,6 +118,8 @@ pub enum FromLab {
     /// The lab is about to be stopped with its data. From now on Offline gives a program its
     /// PendingTimeout to exit.
     Stopping,
+    /// The domain controller's reply to `Logon`.
+    LogonReply(Vec<u8>),
 }
 
 wire::codec!(enum ToLab {
@@ -118,6 +130,7 @@ wire::codec!(enum ToLab {
     4 = Works,
     5 = Control { code, input, parameters },
     6 = Failed(failure),
+    7 = Logon { node, request },
 });
 wire::codec!(struct Failure { what, exit_code, output, is_starting });
 wire::codec!(enum FromLab {
@@ -130,6 +143,7 @@ wire::codec!(enum FromLab {
     6 = Controlled(output),
     7 = Recover(resource),
     8 = Stopping,
+    9 = LogonReply(reply),
 });
 
 /// One resource's connection to the lab. Without a lab every request succeeds.

@@ -25,6 +25,7 @@ use super::directory::{self, Place, Running};
 use super::history::Instance;
 use super::hosts::OpenResource;
 use super::input::{ConnectionId, Input};
+use super::logons::Route;
 use super::nics::Nics;
 use super::packets::Packets;
 use super::resolver::{self, Resolver};
@@ -40,6 +41,8 @@ pub(crate) struct Domain {
     /// Present while the directory listens in the network namespace of a machine. Without it,
     /// network names send no packets, but call the directory's code directly.
     controller: Option<Controller>,
+    /// The directory, if it has the accounts of a domain.
+    accounts: Option<Running>,
 }
 
 /// The directory's services, and the machine on which they answer.
@@ -65,6 +68,7 @@ impl Domain {
             resolver: Resolver::new(site.clone()),
             site,
             controller: None,
+            accounts: None,
         }
     }
 
@@ -94,6 +98,7 @@ impl Domain {
                 if resolver::relays_kdc(plan, options) {
                     relayed_kdc = running.address("kerberos");
                 }
+                self.accounts = directory.has_accounts.then(|| running.clone());
                 self.controller = place.map(|place| Controller {
                     running: running.clone(),
                     place,
@@ -135,7 +140,13 @@ impl Domain {
                 serves.unwrap_or(parameters),
                 Task::Control(*code, input.clone()),
             ),
-            Some(ToLab::Works | ToLab::Failed(_) | ToLab::Host { .. } | ToLab::Resource { .. }) => {
+            Some(
+                ToLab::Works
+                | ToLab::Failed(_)
+                | ToLab::Host { .. }
+                | ToLab::Resource { .. }
+                | ToLab::Logon { .. },
+            ) => {
                 return None;
             }
         };
@@ -169,6 +180,32 @@ impl Domain {
             let _closing = inbox.send(Input::Registered(Box::new(finished)));
         });
         Some(())
+    }
+
+    /// Returns the way that a node's logons take now. `namespace` finds its network namespace.
+    pub(super) fn route(
+        &self,
+        node: NodeId,
+        state: &LabState,
+        namespace: impl FnOnce(NodeId, &Plan) -> Option<PathBuf>,
+    ) -> Route {
+        let Some(running) = self.accounts.clone() else {
+            return Route::NoDomain;
+        };
+        let networks = &state.networks;
+        if state
+            .outside
+            .names()
+            .lacks_controller(node.into(), networks)
+        {
+            return Route::NoController;
+        }
+        let controller = self.controller.as_ref();
+        let controller = controller.filter(|it| it.answers(node, networks));
+        match controller.and_then(|_| namespace(node, &state.plan)) {
+            Some(namespace) => Route::Packets(running, namespace),
+            None => Route::Direct(running),
+        }
     }
 
     /// Schedules the report of a network name's last operation in the directory, if there was one,

@@ -4,6 +4,7 @@
 //! that they concern, as it does with scheduled actions that are due. It counts in
 //! `LabState::changes` whatever a scenario may be waiting for.
 
+use std::path::PathBuf;
 use std::thread;
 use std::time::Duration;
 
@@ -24,6 +25,8 @@ use super::domain::FinishedJob;
 use super::history::{Event, Instance};
 use super::hosts::{self, Connection};
 use super::input::{ConnectionId, Input};
+use super::machines::Machines;
+use super::nics::Nics;
 use super::requests::AddedNode;
 use super::schedule::Later;
 use super::site::log_name;
@@ -331,6 +334,12 @@ impl Live {
             if let Some(open) = self.hosts.resource(id) {
                 self.failures.add(open.instance, failure, at);
             }
+        } else if let ToLab::Logon { node, request } = message {
+            let namespace = |node, plan: &Plan| namespace(&self.nics, &self.machines, node, plan);
+            let route = self.domain.route(node, &self.state, namespace);
+            if let Some(connection) = self.hosts.connections.remove(&id) {
+                route.pass(request, connection);
+            }
         } else if let Some(reports) = node.and_then(|it| self.machines.server(it)?.reports.clone())
         {
             let inbox = self.site.inbox.clone();
@@ -381,10 +390,7 @@ impl Live {
 
     /// Starts a network name's exchange of packets with the directory; `None` if it needs none.
     fn start_job(&mut self, id: ConnectionId, request: Option<&ToLab>) -> Option<()> {
-        let namespace = |node: NodeId, plan: &Plan| {
-            let own = self.nics.sockets(node.index(), plan)?.namespace;
-            own.or_else(|| self.machines.server(node)?.machine.network())
-        };
+        let namespace = |node, plan: &Plan| namespace(&self.nics, &self.machines, node, plan);
         let open = self.hosts.resource(id)?;
         self.domain
             .start_job(id, open, request, &mut self.state, namespace)
@@ -481,4 +487,10 @@ impl Live {
             self.site.report(&mut self.state, started);
         }
     }
+}
+
+/// Returns the network namespace of a node, if it has one of its own.
+fn namespace(nics: &Nics, machines: &Machines, node: NodeId, plan: &Plan) -> Option<PathBuf> {
+    let own = nics.sockets(node.index(), plan)?.namespace;
+    own.or_else(|| machines.server(node)?.machine.network())
 }

@@ -269,7 +269,10 @@ impl OpenResource {
                 let output = outside.control(node, resource, parameters, asked, networks, clocks);
                 return output.map(FromLab::Controlled);
             }
-            ToLab::Host { .. } | ToLab::Resource { .. } | ToLab::Failed(_) => {
+            ToLab::Host { .. }
+            | ToLab::Resource { .. }
+            | ToLab::Failed(_)
+            | ToLab::Logon { .. } => {
                 return Err(code::RESOURCE_FAILED);
             }
         }

@@ -25,6 +25,7 @@ mod holders;
 mod hosts;
 mod input;
 mod keeping;
+mod logons;
 mod machines;
 pub(crate) mod nics;
 mod options;

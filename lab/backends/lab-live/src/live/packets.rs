@@ -11,7 +11,8 @@ use directory::Entropy;
 use directory::computer::{Answer, Ask, Remote, Wire};
 use directory::gss::Initiator;
 use directory::kerberos::client::Account;
-use directory::store::{Call, Caller, Store};
+use directory::ntlm::{Response, Validated};
+use directory::store::{Call, Caller, LogonFailure, Store};
 use directoryd::{Random, wall_time};
 use lab_environment::names::{Clocks, HOST, Services, with_store};
 use nameservice::dns;
@@ -30,7 +31,7 @@ const WAITS_MAX: usize = 3;
 const WAIT: u8 = 7;
 
 /// A client of the directory, with which one node carries out one operation of a Network Name
-/// resource.
+/// resource, or one logon.
 #[derive(Debug)]
 pub(super) struct Packets {
     running: Running,
@@ -74,6 +75,21 @@ impl Packets {
             running,
             sends_netbios,
         }
+    }
+
+    /// Has the controller validate a client's response to `server`; `None` if it does not answer.
+    pub(super) fn validate(
+        &mut self,
+        server: &Account,
+        response: &Response,
+    ) -> Option<Result<Validated, LogonFailure>> {
+        self.remote.validate(
+            &mut self.sockets,
+            server,
+            response,
+            wall_time(),
+            &mut Random,
+        )
     }
 
     /// Returns the credentials of a caller; `None` if its account cannot log on.
