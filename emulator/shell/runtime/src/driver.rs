@@ -25,6 +25,7 @@ use crate::disks::Disks;
 use crate::fabric::{Port, ToFabric};
 use crate::hosts::{Hosts, Starter};
 use crate::incarnation;
+use crate::logons::Logons;
 use crate::mounts::Mounts;
 use crate::options::{Options, ServerOptions};
 use crate::server::ServerService;
@@ -157,7 +158,7 @@ impl Driver {
             node: me,
             command: options.rhs,
             working_directory: options.working_directory,
-            outside: options.outside,
+            outside: options.outside.clone(),
             server_service: options.server.as_ref().map(|it| it.socket.clone()),
             mark: options.mark.clone(),
         };
@@ -170,8 +171,10 @@ impl Driver {
             disks.ways(),
             inbox.clone(),
         )?;
+        let logons = options.outside.map(|lab| Logons::new(lab, me));
         let own_files = options.folder.join(OWN_FILES);
-        let start = |server: &ServerOptions| ServerService::start(server, own_files, disks.ways());
+        let start =
+            |server: &ServerOptions| ServerService::start(server, own_files, disks.ways(), logons);
         let server = options.server.as_ref().map(start).transpose()?;
         let node = Node::boot(options.config, incarnation, entropy, clock.now());
         tracing::info!(%incarnation, "the cluster service starts");

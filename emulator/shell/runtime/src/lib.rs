@@ -19,6 +19,7 @@ mod driver;
 pub mod fabric;
 mod hosts;
 mod incarnation;
+mod logons;
 pub mod mounts;
 mod options;
 mod server;

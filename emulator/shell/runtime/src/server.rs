@@ -5,8 +5,8 @@
 //! as its network name is online, even without a share. A share's files are in the folder `Path` on
 //! the clustered disk that the share depends on. They are accessed through the node's initiator, so
 //! a node that loses the disk loses access to them. A share without such a disk has its files in a
-//! local folder of the node. Clients need no account; domain users log on with a ticket for the
-//! name's computer object, whose password the network name resource supplies.
+//! local folder of the node. Clients need no account. Domain users log on with their password,
+//! or with a ticket for the name's computer object, whose password the network name supplies.
 //!
 //! Not supported: listening on more than one address of a name.
 
@@ -27,6 +27,7 @@ use top::rcm::ResourceParameters;
 use top::restype::{Check, NameAccount};
 
 use crate::disks::Ways;
+use crate::logons::Logons;
 use crate::options::ServerOptions;
 use crate::stream;
 
@@ -53,7 +54,12 @@ impl Drop for ServerService {
 
 impl ServerService {
     /// Starts the service; it listens for resource hosts when this returns.
-    pub(crate) fn start(options: &ServerOptions, own: PathBuf, ways: Ways) -> io::Result<Self> {
+    pub(crate) fn start(
+        options: &ServerOptions,
+        own: PathBuf,
+        ways: Ways,
+        logons: Option<Logons>,
+    ) -> io::Result<Self> {
         let mut builder = Builder::new_multi_thread();
         builder.worker_threads(WORKERS).thread_name("server");
         if let Some(namespace) = options.namespace.clone() {
@@ -70,7 +76,7 @@ impl ServerService {
             let _inside = runtime.enter();
             UnixListener::bind(&options.socket)?
         };
-        let clients = Everybody::default();
+        let clients = logons.map_or_else(Everybody::default, |it| Everybody::with(Arc::new(it)));
         let service = Arc::new(Service {
             shares: Shares::new(Arc::new(clients.clone()), shares::Users::from_environment()),
             clients,

@@ -32,7 +32,7 @@ impl Machine {
         let node = NodeId::new(1).unwrap();
         let disks = Disks::open(node, Clock::start(), BTreeMap::new(), inbox);
         let own = folder.path().join("files");
-        let service = ServerService::start(&options, own, disks.ways()).unwrap();
+        let service = ServerService::start(&options, own, disks.ways(), None).unwrap();
         Self {
             folder,
             socket,
