@@ -1,12 +1,13 @@
 #!/bin/sh
 # Runs smbclient against the shares of `looksalive directory` and, where Samba's file server can
-# run, against it in the same way, and prints the outcomes side by side.
+# run, against it in the same way, and prints the outcomes side by side. Then smbclient and three
+# libraries of Python log on to a clustered share with a password.
 #
 #   conformance/suites/directory/shares.sh [PROGRAM]
 #
 # Everything happens in network namespaces of its own, on loopback. Needs unshare, ip and smbclient
 # (Debian: smbclient), for tickets kinit and kvno (krb5-user); Samba's side needs smbd (Debian:
-# samba) and root.
+# samba) and root. The clustered share needs root, /dev/net/tun and `scripts/install-tools smb-python`.
 # Exit code: 0 when everything that ran against ours went as it should, 1 otherwise, 77 when it
 # cannot run.
 # shellcheck disable=SC2086 # $subjects is a list.
@@ -21,6 +22,9 @@ here=$(cd "$(dirname "$0")" && pwd)
 
 if [ -z "${INSIDE:-}" ]; then
     needs smbclient smbclient
+    # Inside, every user is root.
+    export REAL_USER
+    REAL_USER=$(id -u)
     subjects=ours
     [ "${SAMBA:-yes}" = yes ] && command -v smbd >/dev/null && [ "$(id -u)" = 0 ] &&
         subjects="ours samba"
@@ -261,6 +265,91 @@ failover() {
         fsck.vfat -n "$folder/volume"
 }
 
+# on_pc COMMAND...: on the client of passwords.lab.yaml.
+on_pc() { "$program" exec pc -- timeout 60 "$@"; }
+
+# as USER%PASSWORD COMMANDS [OPTION...]: by NTLM.
+as() {
+    user=$1 commands=$2
+    shift 2
+    on_pc smbclient -s /dev/null --use-kerberos=off -U "$user" //10.20.1.101/data -c "$commands" "$@"
+}
+
+# library NAME write|read PASSWORD
+library() { on_pc env PYTHONPATH="$modules" python3 "$here/libraries.py" "$@"; }
+
+by_ticket() { on_pc smbclient -N --use-kerberos=required -I 10.20.1.101 //FS/data -c ls; }
+
+# without_controller TITLE FAULT...
+without_controller() {
+    how=$1
+    shift
+    "$program" fault "$@" >/dev/null
+    expect "$how: a password finds no logon server" NT_STATUS_NO_LOGON_SERVERS as 'anna%Geheim-1' ls
+    expect "$how: a ticket still works" ' secret ' by_ticket
+    expect "$how: an anonymous client too" ' secret ' on_pc smbclient -N //10.20.1.101/data -c ls
+    "$program" heal >/dev/null
+}
+
+# A share of a cluster, whose nodes ask the lab's domain controller for each password.
+passwords() {
+    if [ "$REAL_USER" != 0 ] || [ ! -c /dev/net/tun ]; then
+        note "cases with a clustered share" skipped
+        skip_part "a clustered share needs root and /dev/net/tun"
+        return
+    fi
+    modules=$checkout/target/tools/smb-python/wheel
+    libraries="impacket pysmb smbprotocol"
+    if [ ! -d "$modules" ]; then
+        libraries=
+        note "cases with libraries of Python" skipped
+        skip_part "they are not installed (scripts/install-tools smb-python)"
+    fi
+    unset KRB5_CONFIG KRB5CCNAME
+    export LOOKSALIVE_STATE="$folder/labs"
+    trap '"$program" down --all >/dev/null 2>&1; cleanup' EXIT
+    "$program" up "$here/passwords.lab.yaml" --wait >/dev/null
+    echo survives >"$folder/note"
+    as 'anna%Geheim-1' "put $folder/note secret" >/dev/null 2>&1
+    "$program" shares n1 --set-readers FS/data/secret=anna
+    for name in anna 'CORP\anna' anna@corp.example; do
+        expect "$name writes with a password" 'putting file' \
+            as "$name%Geheim-1" "put $folder/note note"
+        expect "$name reads what only anna may read" '^survives' as "$name%Geheim-1" 'get secret -'
+        expect "$name is refused with a wrong one" NT_STATUS_LOGON_FAILURE as "$name%wrong" ls
+    done
+    expect "another user may not read it" NT_STATUS_ACCESS_DENIED as 'bea%Geheim-2' 'get secret -'
+    expect "an unknown user is refused" NT_STATUS_LOGON_FAILURE as 'carl%Geheim-1' ls
+    for protection in sign encrypt; do
+        expect "with a password, client protection $protection" ' secret ' \
+            as 'anna%Geheim-1' ls --client-protection=$protection
+    done
+    for name in $libraries; do
+        expect "$name writes with each form of the name" '^written written written$' \
+            library "$name" write Geheim-1
+        expect "$name is refused with a wrong password" '^refused refused refused$' \
+            library "$name" write wrong
+    done
+    if installed kinit krb5-user; then
+        echo Geheim-1 | on_pc kinit anna >/dev/null
+        by_ticket >/dev/null
+        without_controller "domain down" '{directory: ad, do: down}'
+        without_controller "controller off" dc power-off
+    fi
+    for reason in 'anna.*wrong password' 'carl.*no such account'; do
+        expect "the log has ${reason#*\*}" "FS has refused .*$reason" "$program" logs n1
+    done
+    "$program" fault n1 power-off >/dev/null
+    "$program" expect '{role: fs, is: online, node: n2, within: 1m}' >/dev/null
+    for name in anna 'CORP\anna' anna@corp.example; do
+        expect "$name reads after a failover" '^survives' as "$name%Geheim-1" 'get note -'
+    done
+    for name in $libraries; do
+        expect "$name reads after a failover" '^plain domain principal$' \
+            library "$name" read Geheim-1
+    done
+}
+
 case $INSIDE in
 ours)
     start_ours
@@ -272,6 +361,7 @@ ours)
     if installed kinit krb5-user; then tickets; fi
     virtual_server
     failover
+    passwords
     ;;
 samba)
     start_samba
