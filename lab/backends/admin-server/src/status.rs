@@ -16,6 +16,8 @@ use lab_session::Session;
 use lab_session::description::machine_state;
 use middle::settings::{Settings, votes};
 use top::rcm::ResourceParameters;
+use top::rcm::model::ResourceSettings;
+use top::restype::at_online;
 
 use crate::regroup::is_regrouping;
 
@@ -246,24 +248,35 @@ pub fn addresses_of_role(plan: &lab_plan::Plan, role: base::GroupId) -> Vec<Ipv4
         .collect()
 }
 
-/// Returns the configured addresses of all machines and network names, by lower-case name.
+/// Returns the addresses of all machines and network names, by lower-case name.
 pub(crate) fn hosts(world: &dyn Backend) -> BTreeMap<String, Vec<String>> {
-    let names = world
-        .plan
-        .model
-        .resources
-        .values()
-        .filter_map(|it| match &it.parameters {
-            ResourceParameters::NetworkName {
-                name, addresses, ..
-            } => Some((name.to_lowercase(), addresses.clone())),
-            _ => None,
-        });
-    names
-        .chain(
-            machines(world)
-                .into_iter()
-                .map(|it| (it.name.to_lowercase(), it.addresses)),
-        )
-        .collect()
+    let resources = world.plan.model.resources.values();
+    let names = resources.filter_map(|resource| match &resource.parameters {
+        ResourceParameters::NetworkName { name, .. }
+        | ResourceParameters::DistributedNetworkName { name } => {
+            Some((name.to_lowercase(), resolve(world, name, resource)))
+        }
+        _ => None,
+    });
+    let machines = machines(world).into_iter();
+    let machines = machines.map(|it| (it.name.to_lowercase(), it.addresses));
+    let mut hosts: BTreeMap<_, _> = names.chain(machines).collect();
+    hosts.retain(|_, addresses| !addresses.is_empty());
+    hosts
+}
+
+/// Returns the addresses that a network name has registered. Without a directory no record outlasts
+/// the name, so one that is offline has the addresses that it depends on.
+fn resolve(world: &dyn Backend, name: &str, resource: &ResourceSettings) -> Vec<String> {
+    let registered = world.outside.resolve(name);
+    if !registered.is_empty() || world.plan.directory.is_some() {
+        return registered;
+    }
+    let providers = resource.dependencies.providers();
+    let providers = providers.filter_map(|id| world.plan.model.resources.get(&id));
+    let providers = Vec::from_iter(providers.map(|it| &it.parameters));
+    match at_online(&resource.parameters, &providers) {
+        ResourceParameters::NetworkName { addresses, .. } => addresses,
+        _ => Vec::new(),
+    }
 }
