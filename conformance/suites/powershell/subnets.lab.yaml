@@ -2,7 +2,10 @@ lab: 6
 name: subnets
 networks: { east: { subnet: 10.91.1.0/24 }, west: { subnet: 10.91.2.0/24 } }
 routers: { wan: { joins: [east, west] } }
-nodes: { n1: { networks: [east] }, n2: { networks: [west] } }
+nodes:
+  n1: { networks: [east] }
+  n2: { networks: [west] }
+  pc: { kind: client, networks: [east] }
 cluster:
   name: CLU1
   roles:

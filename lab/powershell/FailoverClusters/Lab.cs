@@ -219,6 +219,10 @@ internal sealed class Lab
         return default;
     }
 
+    /// The labs from outside, the shell's own first.
+    internal static IEnumerable<Status> Statuses() =>
+        All().Select(lab => lab.Exchange(Request.Show())?.Status).Where(it => it != null);
+
     /// The snapshots of the labs that have quorum.
     internal static IEnumerable<Snapshot> Clusters() => All()
         .Select(lab => lab.Exchange(Request.Snapshot())?.Snapshot is { } now

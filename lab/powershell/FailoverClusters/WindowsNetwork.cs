@@ -160,14 +160,15 @@ public class TestNetConnectionCommand : ReportingCommand
         {
             "SMB" => 445, "WINRM" => 5985, "RDP" => 3389, "HTTP" => 80, _ => (int?)null,
         };
-        var answers = computer?.Answers == true;
+        var ping = WindowsPrograms.Ping(ComputerName);
+        var answers = ping?.Item2 == true;
         var listens = answers && port is { } it
-            && (it == ClusterPort ? computer.RunsService : Ports.Contains(it));
+            && (it == ClusterPort ? computer?.RunsService == true : Ports.Contains(it));
         var succeeded = port == null ? answers : listens;
         if (!succeeded) { WriteWarning($"No machine of a lab answers at {ComputerName} {port}"); }
         WriteObject(Lab.Same(InformationLevel, "Quiet") ? succeeded : new Row(new
         {
-            ComputerName, RemoteAddress = WindowsPrograms.Address(ComputerName),
+            ComputerName, RemoteAddress = ping?.Item1,
             RemotePort = port ?? 0, PingSucceeded = answers, TcpTestSucceeded = listens,
         }).ToObject());
     }

@@ -44,19 +44,33 @@ public static class WindowsPrograms
     /// The address of a computer and whether it answers; nothing if no lab has it.
     public static Tuple<string, bool> Ping(string computer)
     {
-        if (Address(computer) is not { } address) { return null; }
-        var name = Hosts.Find(computer)?.Name;
-        bool IsIt(ManagedResource it) => Lab.Same(it.PrivateValue("DnsName") as string, name);
-        // Without a computer it is a network name that is offline, or a machine that is no node.
-        return Computer.Find(computer) is { } found ? new(address, found.Answers)
-            : Lab.Search(it => it.Resources.Any(IsIt)) != null ? new(address, false)
-            : throw Absent.Because($"state of '{computer}' for scripts: it is not a node");
+        var addresses = Hosts.Find(computer)?.Addresses;
+        if (addresses == null || addresses.Contains(computer))
+        {
+            return Address(computer) is { } address ? new(address, Answers(computer)) : null;
+        }
+        // Labs may have the same addresses, so a machine is looked up by its name.
+        if (Machine(computer) != null) { return new(addresses[0], Answers(computer)); }
+        // A network name answers at those of its addresses that are online.
+        var online = addresses.FirstOrDefault(Answers);
+        return new(online ?? addresses[0], online != null);
     }
 
-    internal static string Address(string computer) =>
-        Hosts.Find(computer)?.Addresses is { } all ? all.Contains(computer) ? computer : all[0]
-        : Computer.Find(computer) is { } it
-            ? it.Node?.Adapters.FirstOrDefault()?.Address ?? "127.0.0.1" : null;
+    static bool Answers(string computer) => Computer.Find(computer)?.Answers
+        ?? Machine(computer) is { State: not (MachineState.Off or MachineState.Frozen) };
+
+    /// Any machine of a lab, also one that is not a node, by its name or an address.
+    static MachineStatus Machine(string computer) => Lab.Statuses().SelectMany(it => it.Machines)
+        .FirstOrDefault(it =>
+            Lab.Same(it.Name, computer.Split('.')[0]) || it.Addresses.Contains(computer));
+
+    /// An address of a lab stands for itself; a name that Hosts lacks, for the node that has it.
+    static string Address(string computer) =>
+        Hosts.Find(computer) != null || Machine(computer)?.Addresses.Contains(computer) == true
+        || Lab.Statuses().SelectMany(it => it.Groups).Any(it => it.Addresses.Contains(computer))
+            ? computer
+        : Computer.Find(computer) is { } found
+            ? found.Node?.Adapters.FirstOrDefault()?.Address ?? "127.0.0.1" : null;
 
     static ClusterCmdletException Usage(string forms) =>
         ClusterCommand.Invalid($"a lab understands only: {forms}");
