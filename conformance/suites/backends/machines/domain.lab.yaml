@@ -18,6 +18,7 @@ cluster:
         data: { type: file-share, path: 'D:\data', depends: name }
 scenario:
   - expect: { exec: "smbclient -N //10.20.1.101/data -c 'put /etc/hostname notes; ls'", node: cli }
+  - expect: { exec: smbclient -U 'CORP\student%Passw0rd' //fs1/data -c ls, node: cli }
   - expect: { exec: kinit -k -t ../../directory.keytab administrator && kvno cifs/FS1, node: cli }
   - expect: { exec: echo wrong | kinit student, node: cli, exit: 1 }
   - expect: { exec: echo Passw0rd | kinit student, node: cli }
