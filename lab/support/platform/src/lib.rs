@@ -1,4 +1,4 @@
-//! Operating system functions for the portable crates: arguments, the console, folders and child
+//! Operating system functions for the portable crates: arguments, the console, folders and other
 //! processes. Start reading at `unix.rs`.
 //!
 //! `unix.rs` and `windows.rs` have the same items. No other portable crate has code for one system;
@@ -20,9 +20,24 @@ use windows as system;
 
 pub use system::{
     IS_WINDOWS, arguments, browser, create_private_folder, create_script, enable_colours,
-    ignore_interrupt, is_double_click, kill_this_process, kill_tree, local, shell,
+    ignore_interrupt, is_double_click, kill_this_process, kill_tree, local, process, shell,
     windows_powershell,
 };
+
+/// A process that runs on this computer.
+#[derive(Clone, Debug)]
+pub struct Process {
+    /// Its id.
+    pub id: u32,
+    /// The id of its parent; 0 if that is outside this container.
+    pub parent: u32,
+    /// The id of the leader of its session.
+    pub session: u32,
+    /// Whether it still runs the program of the process that has forked it.
+    pub is_fork: bool,
+    /// Its command line, starting with its program.
+    pub arguments: Vec<String>,
+}
 
 /// Returns the folder for state that must survive a restart of this machine.
 ///

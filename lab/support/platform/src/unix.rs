@@ -1,6 +1,7 @@
 //! Linux, including WSL, and other Unix systems.
 
 pub mod local;
+pub mod process;
 
 use std::ffi::OsString;
 use std::fs::DirBuilder;

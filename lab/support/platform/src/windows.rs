@@ -1,6 +1,7 @@
 //! Windows 10, Windows Server 2016 and later.
 
 pub mod local;
+pub mod process;
 
 use std::ffi::OsString;
 use std::io;
