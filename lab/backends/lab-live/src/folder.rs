@@ -1,10 +1,11 @@
 //! The files in the folder of a lab of processes or containers.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
 
-use admin_server::access::Folder;
+use admin_server::access::{FAILED, Folder};
 use base::NodeId;
 use rhs::launch::Launch;
 
@@ -67,7 +68,8 @@ impl LabFolder {
     /// or copied them.
     pub(crate) fn make_private(&self) -> Result<(), LabError> {
         let root = self.path().parent().unwrap_or(self.path());
-        let is_ours = |name: &str| name.parse::<Uid>().is_ok() || name == "clusters";
+        let is_ours =
+            |name: &str| name.parse::<Uid>().is_ok() || ["clusters", FAILED].contains(&name);
         // A folder that the user has named may serve other purposes too.
         let usual = platform::state_folder().filter(|it| it.join("labs") == root);
         durable::private::folder(root, is_ours)
@@ -158,6 +160,29 @@ impl LabFolder {
     #[must_use]
     pub fn log(&self, part: &str) -> PathBuf {
         self.path().join("logs").join(format!("{part}.log"))
+    }
+
+    /// Returns the names of all machines, and of the other parts that have a [log](Self::log).
+    #[must_use]
+    pub fn log_names(&self) -> BTreeSet<String> {
+        let names = |folder: PathBuf| {
+            let entries = fs::read_dir(folder).into_iter().flatten().flatten();
+            entries.filter_map(|it| it.file_name().into_string().ok())
+        };
+        let logs = names(self.path().join("logs"));
+        let logs = logs.filter_map(|it| Some(it.strip_suffix(".log")?.to_owned()));
+        logs.chain(names(self.node(""))).collect()
+    }
+
+    /// Returns the name and the content of each log that is not empty.
+    #[must_use]
+    pub fn logs(&self) -> Vec<(String, Vec<u8>)> {
+        let read = |name: String| {
+            let mut bytes = Vec::new();
+            crate::copy_log(&self.log(&name), &mut bytes).ok()?;
+            (!bytes.is_empty()).then_some((name, bytes))
+        };
+        self.log_names().into_iter().filter_map(read).collect()
     }
 
     /// Returns the folder of the sockets between the parts of the lab.

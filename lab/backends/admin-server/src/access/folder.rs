@@ -106,6 +106,12 @@ impl Folder {
         self.path.join("built")
     }
 
+    /// Returns the file that marks a temporary lab. It has the id of the process that owns the lab.
+    #[must_use]
+    pub fn owner_file(&self) -> PathBuf {
+        self.path.join("owner")
+    }
+
     /// Returns the environment variables that give a shell or cluster.exe its lab and its node.
     #[must_use]
     pub fn environment(&self, node: &str) -> [(String, String); 3] {
