@@ -33,6 +33,9 @@ enum Listed {
         lab: String,
         uid: String,
         dead: bool,
+        /// Whether `gc` spares its data, although it has no record that can be read.
+        #[serde(skip)]
+        is_spared: bool,
         #[serde(flatten)]
         kept: Option<Stored>,
     },
@@ -81,6 +84,7 @@ fn listed(found: Found) -> Listed {
         Err(_) => {
             let kept = crate::real::kept::stored(&found);
             Listed::Silent {
+                is_spared: kept.is_none() && crate::real::kept::is_stopped(&found),
                 lab: found.name,
                 uid: found.folder.uid().to_string(),
                 dead: !found.is_running && !kept.as_ref().is_some_and(|it| it.stopped),
@@ -111,6 +115,14 @@ fn line(listed: &Listed) -> String {
             };
             format!("{uid}  {lab}  {backend}  {size}, {state}{snapshots}\n")
         }
+        Listed::Silent {
+            lab,
+            uid,
+            is_spared: true,
+            ..
+        } => format!(
+            "{uid}  {lab}  damaged or not kept; its data stays until `looksalive down {uid}`\n"
+        ),
         Listed::Silent {
             lab,
             uid,
