@@ -8,12 +8,13 @@
 use std::path::PathBuf;
 use std::{env, fs};
 
-/// Records an image. If that fails, `gc` never removes the image.
-pub(super) fn record(name: &str) {
-    if let Some(folder) = folder() {
-        let _stays = platform::create_private_folder(&folder)
-            .and_then(|()| fs::write(folder.join(name), ""));
-    }
+/// Records an image that is about to be built, and waits for any other lab that is building it.
+/// Others wait while the returned file is open. If that fails, `gc` never removes the image.
+pub(super) fn record(name: &str) -> Option<fs::File> {
+    let folder = folder()?;
+    platform::create_private_folder(&folder).ok()?;
+    let file = fs::File::create(folder.join(name)).ok()?;
+    file.lock().ok().map(|()| file)
 }
 
 /// Returns the names of the recorded images.

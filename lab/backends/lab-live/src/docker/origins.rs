@@ -23,17 +23,18 @@ impl Docker {
         if self.engine.image(&name)?.is_some() {
             return Ok(name);
         }
+        let _turn = image_ledger::record(&name);
+        if self.engine.image(&name)?.is_some() {
+            return Ok(name);
+        }
         let began = Instant::now();
         let archive = image.archive().map_err(&because)?;
         let megabytes = archive.len() >> 20;
-        let make = || {
-            image_ledger::record(&name);
-            let label = format!("{IMAGE_LABEL}={}", image.tag());
-            Ok(self.engine.import(&name, &label, archive))
-        };
-        let ledger_entry = LedgerEntry::Image { name: name.clone() };
-        let made = ledger.enter(&ledger_entry, make);
-        made.map_err(LabError::system("cannot write the ledger"))??;
+        // The image outlasts the lab, whose end therefore need not wait for the import.
+        let entered = ledger.enter(&LedgerEntry::Image { name: name.clone() }, || Ok(()));
+        entered.map_err(LabError::system("cannot write the ledger"))?;
+        let label = format!("{IMAGE_LABEL}={}", image.tag());
+        self.engine.import(&name, &label, archive)?;
         let seconds = began.elapsed().as_secs_f64();
         (self.docker_options.progress)(&format!(
             "image {name} made of {megabytes} MiB in {seconds:.1} s"
