@@ -54,7 +54,7 @@ pub use daemon::{NotStarted, Recorder, Startup, serve};
 pub use env_files::{variables_in_files, variables_of_machines};
 pub use error::LabError;
 pub use folder::LabFolder;
-pub use gate::take_all_down;
+pub use gate::{before_end, take_all_down};
 pub use live::{Backend, Live, LiveOptions, ask_to_stop};
 pub use nic_start::{NicStart, UnknownMachine};
 pub use part_logs::{copy_log, follow_log};

@@ -1,18 +1,22 @@
 //! The daemon that `looksalive up` and `start` start for a lab of processes or containers.
 
 use std::fs::File;
+use std::sync::Arc;
 use std::time::Duration;
 
 use admin_api::Response;
 use anyhow::Context;
 use lab_file::model::Lab;
 use lab_live::kept::Description;
-use lab_live::{LabFolder, Live, NotStarted, Startup};
+use lab_live::{Capture, LabFolder, Live, NotStarted, Startup};
+use lab_report::report::RunLog;
 use lab_session::Session;
 use rustix::process::{Pid, Signal, kill_process};
 
-use super::local;
+use super::local::{self, Lifetime};
 use crate::arguments::backend::Backend;
+use crate::run::folder::Logs;
+use crate::running::last_report::LastReport;
 use crate::running::live::Recorder;
 use crate::running::up::{Up, report};
 use crate::terminal::exit::Exit;
@@ -40,10 +44,67 @@ pub(crate) fn keep(up: &Up, lab: Lab, backend: Backend) -> anyhow::Result<Exit> 
         .context("the simulator has no machines")?;
     let seed = crate::run::seed(&lab, up.seed);
     let startup = startup(up.wait.then_some(up.timeout), up.as_listed);
-    let keeps_data = super::kept::can_be_kept(&lab);
-    serve(lab, seed, startup, "was taken down", |lab| {
-        local::build(lab, seed, (machines, up.expose), up.speed, None, keeps_data)
-    })
+    let lifetime = match super::kept::can_be_kept(&lab) {
+        _ if up.temporary => Lifetime::Temporary,
+        true => Lifetime::Kept,
+        false => Lifetime::Process,
+    };
+    let capture = up.report.as_ref().map(|_| Capture::default());
+    let last_report = Arc::new(LastReport::new(&lab, up.report.clone()));
+    save_at_end(last_report.clone(), capture.clone());
+    let end = {
+        let last_report = last_report.clone();
+        move || {
+            last_report.rule_out_failure();
+            end_lab();
+        }
+    };
+    ctrlc::set_handler(end.clone())?;
+    up.owner().map_or(Ok(()), |owner| owner.watch(end))?;
+    let build = |lab: &Lab| {
+        let machines = (machines, up.expose);
+        let live = local::build(lab, seed, machines, up.speed, capture, lifetime)?;
+        up.record_owner(live.folder()).map(|()| live)
+    };
+    let mut failure = None;
+    let exit = serve(
+        lab,
+        seed,
+        startup,
+        "was taken down",
+        build,
+        |outcome| match outcome {
+            Ok(status) => {
+                last_report.rule_out_failure();
+                report(&status);
+            }
+            Err(why) => failure = Some(why),
+        },
+    );
+    // Only now is it known what has become of the logs.
+    if let Some(why) = failure {
+        report(&Response::refused(last_report.added_to(why)));
+    }
+    Ok(exit)
+}
+
+fn save_at_end(last_report: Arc<LastReport>, capture: Option<Capture>) {
+    lab_live::before_end(move |folder, lab| {
+        let logs = || Logs {
+            run: lab.map(RunLog::of),
+            machines: folder.logs(),
+            capture: capture.as_ref().and_then(Capture::file),
+        };
+        let saved = last_report.save(folder, logs);
+        saved.map_err(|why| format!("{why:#}"))
+    });
+}
+
+/// Ends the lab of this daemon, from any thread and at any moment.
+fn end_lab() {
+    if !lab_live::ask_to_stop() {
+        crate::end();
+    }
 }
 
 /// Runs as the daemon of a kept lab that is started again.
@@ -63,9 +124,20 @@ pub(super) fn resume(folder: LabFolder, wait: Option<Duration>) -> anyhow::Resul
         None => "keeps running for you to repair",
     };
     let settings = record.settings;
-    serve(lab, settings.seed, startup(wait, false), fate, |lab| {
-        local::resume(lab, plan, &settings, folder)
-    })
+    let logs = format!("`looksalive logs {}` prints the lab's logs", folder.uid());
+    ctrlc::set_handler(end_lab)?;
+    let build = |lab: &Lab| local::resume(lab, plan, &settings, folder);
+    let tell = |outcome: Result<Response, String>| {
+        report(&outcome.unwrap_or_else(|why| Response::refused(format!("{why}\n{logs}"))));
+    };
+    Ok(serve(
+        lab,
+        settings.seed,
+        startup(wait, false),
+        fate,
+        build,
+        tell,
+    ))
 }
 
 fn startup(roles: Option<Duration>, plays_scenario: bool) -> Startup {
@@ -76,68 +148,62 @@ fn startup(roles: Option<Duration>, plays_scenario: bool) -> Startup {
     }
 }
 
-/// Builds a lab and serves it. `fate` says what becomes of it if it does not get ready.
+/// Builds a lab and serves it. `tell` gets its status once it is ready, or else the reason why it
+/// is not, in which `fate` says what becomes of the lab.
 fn serve(
     lab: Lab,
     seed: u64,
     startup: Startup,
     fate: &str,
     build: impl FnOnce(&Lab) -> anyhow::Result<Live>,
-) -> anyhow::Result<Exit> {
-    ctrlc::set_handler(|| {
-        if !lab_live::ask_to_stop() {
-            crate::end();
-        }
-    })?;
-    let live = match build(&lab).and_then(|mut it| Ok(it.listen().map(|()| it)?)) {
+    tell: impl FnOnce(Result<Response, String>),
+) -> Exit {
+    let live = build(&lab).and_then(|mut live| {
+        live.listen()?;
+        redirect_stderr(&live.folder().log("lab")).map(|()| live)
+    });
+    let live = match live {
         Ok(live) => live,
         Err(error) => {
-            report(&Response::refused(format!("{error:#}")));
-            return Ok(Exit::NotBuilt);
+            tell(Err(format!("{error:#}")));
+            return Exit::NotBuilt;
         }
     };
-    redirect_stderr(&live.folder().log("lab"))?;
     let recorder = Box::new(Recorder::default());
     let warn = |it| report(&Response::Readiness { pending: vec![it] });
-    lab_live::serve(lab, live, seed, startup, recorder, warn, |it| {
-        report(&started(it, startup.roles.unwrap_or(QUORATE_MAX), fate));
+    lab_live::serve(lab, live, seed, startup, recorder, warn, |outcome| {
+        tell(match outcome {
+            Ok(status) => Ok(Response::Status {
+                status: Box::new(status),
+            }),
+            Err(why) => Err(explain(why, startup.roles.unwrap_or(QUORATE_MAX), fate)),
+        });
     });
-    Ok(Exit::Good)
+    Exit::Good
 }
 
-fn started(
-    outcome: Result<admin_api::Status, NotStarted>,
-    timeout: Duration,
-    fate: &str,
-) -> Response {
+fn explain(why: NotStarted, timeout: Duration, fate: &str) -> String {
     let timeout = timeout.as_secs_f64();
-    match outcome {
-        Ok(status) => Response::Status {
-            status: Box::new(status),
-        },
-        Err(NotStarted::NoQuorum(Some(lacks))) => Response::refused(format!(
-            "the lab did not become quorate and {fate}: {lacks}"
-        )),
-        Err(NotStarted::NotReady(lines)) => Response::refused(format!(
+    match why {
+        NotStarted::NoQuorum(why) => format!("the lab did not become quorate and {fate}: {why}"),
+        NotStarted::LateQuorum(lines) => format!(
+            "the lab did not become quorate within {timeout} s and {fate}:\n{}",
+            lines.join("\n")
+        ),
+        NotStarted::NotReady(lines) => format!(
             "the lab was not ready within {timeout} s (--timeout) and {fate}:\n{}",
             lines.join("\n")
-        )),
-        Err(NotStarted::CommandFailed(lines)) => Response::refused(format!(
-            "the lab cannot get ready and {fate}:\n{}",
-            lines.join("\n")
-        )),
-        Err(NotStarted::Scenario(lines)) => Response::refused(format!(
+        ),
+        NotStarted::CommandFailed(lines) => {
+            format!("the lab cannot get ready and {fate}:\n{}", lines.join("\n"))
+        }
+        NotStarted::Scenario(lines) => format!(
             "the lab did not reach the listed state and {fate}:\n{}",
             lines.join("\n")
-        )),
-        Err(NotStarted::NotKept(why)) => {
-            Response::refused(format!("the lab cannot be kept and {fate}: {why}"))
-        }
-        Err(NotStarted::NotConfigured(why)) => Response::refused(why),
-        Err(NotStarted::NoQuorum(None)) => Response::refused(format!(
-            "the lab did not become quorate within {timeout} s and {fate}; \
-             `run` shows its timeline"
-        )),
+        ),
+        NotStarted::NotKept(why) => format!("the lab cannot be kept and {fate}: {why}"),
+        NotStarted::NotConfigured(why) => why,
+        NotStarted::Ended => "the lab was taken down before it was ready".to_owned(),
     }
 }
 

@@ -26,16 +26,27 @@ impl backend::Backend {
     }
 }
 
-/// Builds a lab that ends with this process, except for its data if it `keeps_data`. `expose` is
-/// the value of `--expose`.
-pub(crate) fn build(
+/// How long a lab lasts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Lifetime {
+    /// It ends with this process.
+    Process,
+    /// It ends with its owner, at the latest.
+    Temporary,
+    /// Its data outlasts this process.
+    Kept,
+}
+
+/// Builds a lab. `expose` is the value of `--expose`.
+pub(super) fn build(
     lab: &Lab,
     seed: u64,
     (backend, expose): (Backend, Option<Expose>),
     speed: u32,
     capture: Option<Capture>,
-    keeps_data: bool,
+    lifetime: Lifetime,
 ) -> anyhow::Result<Live> {
+    let keeps_data = lifetime == Lifetime::Kept;
     let plan = Plan::new(lab)?;
     let has_default_nics = || {
         let warn = |why: &String| output::error(&format!("containers get no virtual NICs: {why}"));
@@ -49,6 +60,7 @@ pub(crate) fn build(
         capture,
         speed,
         keeps_data,
+        is_temporary: lifetime == Lifetime::Temporary,
         root: if keeps_data {
             lab_live::kept_root()
         } else {
@@ -100,6 +112,7 @@ fn options(seed: u64, backend: Backend) -> anyhow::Result<LiveOptions> {
         record_frames: false,
         expose_tun: false,
         keeps_data: false,
+        is_temporary: false,
         capture: None,
         environment: crate::terminal::logging::environment(),
     })

@@ -121,7 +121,15 @@ pub(crate) fn play(
     descriptors::allow_many();
     let capture = pcap.is_some().then(lab_live::Capture::default);
     let machines = (machines, options.expose);
-    let live = local::build(&lab, seed, machines, options.speed, capture.clone(), false)?;
+    let lifetime = local::Lifetime::Process;
+    let live = local::build(
+        &lab,
+        seed,
+        machines,
+        options.speed,
+        capture.clone(),
+        lifetime,
+    )?;
     let played = run::play_session(&mut Session::on(lab, live, seed), seed, options.is_recorded);
     if let Some((pcap, capture)) = pcap.zip(capture) {
         *pcap = capture.file();

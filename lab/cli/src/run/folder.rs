@@ -62,6 +62,47 @@ impl Wanted {
     }
 }
 
+/// What a lab of `up` has recorded. It has no verdict, and so only a part of a report.
+#[cfg(feature = "suite")]
+#[derive(Default)]
+pub(crate) struct Logs {
+    /// The source of the timeline and the cluster logs.
+    pub(crate) run: Option<RunLog>,
+    /// The name and the log of each machine.
+    pub(crate) machines: Vec<(String, Vec<u8>)>,
+    pub(crate) capture: Option<Vec<u8>>,
+}
+
+#[cfg(feature = "suite")]
+impl Logs {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.run.is_none() && self.machines.is_empty()
+    }
+
+    /// Writes the files, except those that the lab file never wants.
+    pub(crate) fn write(
+        self,
+        folder: &Path,
+        settings: &lab_file::model::Report,
+    ) -> anyhow::Result<()> {
+        let mut files = Vec::new();
+        if settings.keep_logs != Keep::Never {
+            let machines = self.machines.into_iter();
+            files.extend(machines.map(|(machine, log)| (output_file(&machine), log)));
+            let logs = self.run.iter().flat_map(cluster_logs);
+            files.extend(logs.map(|(name, log)| (name, log.into_bytes())));
+        }
+        if let Some(run) = self.run.filter(|_| settings.keep_trace != Keep::Never) {
+            files.push((EVENTS_FILE.to_owned(), lines(&run.events())?.into_bytes()));
+        }
+        let capture = self
+            .capture
+            .filter(|_| settings.keep_capture != Keep::Never);
+        files.extend(capture.map(|it| (CAPTURE_FILE.to_owned(), it)));
+        Folder(folder).write(Origin::Lab, files)
+    }
+}
+
 /// Returns the files that the report of a lab is sure to have.
 pub(super) fn names(lab: &Lab, windows_logs: bool) -> Vec<String> {
     let traced = (lab.report.keep_trace != Keep::Never).then_some(EVENTS_FILE);
@@ -134,8 +175,7 @@ pub(super) fn write(
         files.extend(histories(report)?);
     }
     if keeps(wanted.report.keep_logs) {
-        let logs = report.log.cluster_logs().into_iter();
-        files.extend(logs.map(|(node, log)| (format!("cluster-{node}.log"), log)));
+        files.extend(cluster_logs(&report.log));
     }
     if wanted.report.keep_database.is_some_and(keeps) {
         let databases = report.databases.iter();
@@ -154,7 +194,7 @@ pub(super) fn write(
         .program_logs
         .iter()
         .filter(|_| keeps(wanted.report.keep_logs));
-    logs.extend(printed.map(|(machine, it)| (format!("output-{machine}.log"), it.clone())));
+    logs.extend(printed.map(|(machine, it)| (output_file(machine), it.clone())));
     let texts = texts.chain(logs.iter().map(|(name, it)| (name.as_str(), it.as_slice())));
     let mut files: Vec<_> = texts.chain(capture.map(|it| (CAPTURE_FILE, it))).collect();
     let bundled = formats().any(|it| *it == ReportFormat::Bundle).then(|| {
@@ -168,6 +208,15 @@ pub(super) fn write(
         Some((state, Some(images))) => save_crash_state(folder, state, images),
         _ => Ok(()),
     }
+}
+
+fn output_file(machine: &str) -> String {
+    format!("output-{machine}.log")
+}
+
+fn cluster_logs(log: &RunLog) -> impl Iterator<Item = (String, String)> {
+    let logs = log.cluster_logs().into_iter();
+    logs.map(|(node, log)| (format!("cluster-{node}.log"), log))
 }
 
 fn windows_files(log: &RunLog) -> Vec<(String, Vec<u8>)> {

@@ -1,5 +1,6 @@
 //! `looksalive down` takes a lab down.
 
+use admin_api::{Request, Response};
 use admin_server::access::Folder;
 use admin_server::access::client::{self, Found};
 use clap::Args;
@@ -80,11 +81,17 @@ fn take_down(folder: &Folder, name: &str) -> anyhow::Result<()> {
     #[cfg(live)]
     lab_live::docker::check_engine(&lab_live::LabFolder(folder.clone()))?;
     // The lab closes the connection when everything is removed.
-    client::ask(folder, &admin_api::Request::Down, |_| true)?;
+    let mut unsaved = None;
+    client::ask(folder, &Request::Down, |response| {
+        if let Response::Refused { refusal } = response {
+            unsaved = Some(refusal);
+        }
+        true
+    })?;
     #[cfg(live)]
     lab_live::remove(&lab_live::LabFolder(folder.clone()))?;
     say_down(name);
-    Ok(())
+    unsaved.map_or(Ok(()), |why| Err(anyhow::anyhow!("{why}")))
 }
 
 fn say_down(name: &str) {
@@ -109,7 +116,12 @@ fn take_all_down() -> Exit {
             };
             output::error(&format!("{name} stays: {why}"));
         } else if let Err(why) = remove(&lab) {
-            output::error(&format!("{name} stays: {why:#}"));
+            let stays = if lab.folder.path().exists() {
+                " stays"
+            } else {
+                ""
+            };
+            output::error(&format!("{name}{stays}: {why:#}"));
             exit = Exit::NotBuilt;
         }
     }

@@ -6,11 +6,14 @@ use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use admin_api::{Response, Status};
+use admin_server::access::Folder;
 use anyhow::{Context, bail};
 use clap::Args;
 use lab_file::model::Lab;
 use parking_lot::Mutex;
+use serde::Serialize;
 
+use super::owner::Owner;
 use super::preview::{Outcome, Preview};
 use super::{show, simulated};
 use crate::arguments::backend::{Backend, Expose};
@@ -20,7 +23,7 @@ use crate::check;
 use crate::real::daemon;
 use crate::terminal::exit::Exit;
 use crate::terminal::format::Format;
-use crate::terminal::output;
+use crate::terminal::output::{self, files};
 
 const DEFAULT_BACKEND: Backend = if cfg!(live) {
     Backend::Local
@@ -67,16 +70,54 @@ pub(crate) struct Up {
     /// Build another lab, even if one of this name exists
     #[arg(long, conflicts_with = "replace")]
     pub(crate) twin: bool,
+    /// Build a lab of its own, which is not kept, and ends with the process that has called `up`
+    #[arg(long, conflicts_with = "replace")]
+    pub(crate) temporary: bool,
+    /// End the temporary lab with this process instead
+    #[arg(long, value_name = "PID", requires = "temporary")]
+    owner: Option<u32>,
+    /// When the new lab ends, save its logs, timeline and capture in DIR/ID
+    #[arg(long, value_name = "DIR")]
+    pub(crate) report: Option<PathBuf>,
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
     pub(crate) format: Format,
     /// Run as the lab's daemon in this process
     #[arg(long, hide = true)]
     keep: bool,
+    /// The start time of the owner, for the daemon
+    #[arg(long, hide = true, requires = "keep")]
+    owner_start_time: Option<String>,
+}
+
+/// The output of `up --format json` for a new lab.
+#[derive(Serialize)]
+struct Built<'a> {
+    #[serde(flatten)]
+    status: &'a Status,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    owner: Option<u32>,
+    /// The folder that will have the lab's report.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    report: Option<PathBuf>,
 }
 
 impl Up {
-    pub(crate) fn run(self) -> anyhow::Result<Exit> {
+    pub(crate) fn run(mut self) -> anyhow::Result<Exit> {
+        // This comes first, because a caller that has ended can hardly be told from its successor.
+        if self.temporary && !self.keep {
+            match Owner::find(self.owner) {
+                Ok(Owner { id, start_time }) => {
+                    self.owner = Some(id);
+                    self.owner_start_time = Some(start_time);
+                }
+                Err(why) => {
+                    output::error(&format!("{why:#}"));
+                    return Ok(Exit::Usage);
+                }
+            }
+        }
+        self.report = self.report.map(std::path::absolute).transpose()?;
         // With `--keep` this is the daemon, whose parent has already printed the diagnostics.
         let lab = match self.keep {
             true => {
@@ -132,6 +173,22 @@ impl Up {
         self.build(&lab, backend)
     }
 
+    /// Returns the owner of a temporary lab.
+    pub(crate) fn owner(&self) -> Option<Owner> {
+        Some(Owner {
+            id: self.owner?,
+            start_time: self.owner_start_time.clone()?,
+        })
+    }
+
+    /// Marks the folder of a temporary lab as such.
+    pub(crate) fn record_owner(&self, folder: &Folder) -> anyhow::Result<()> {
+        let file = folder.owner_file();
+        let written = self.owner.map(|id| std::fs::write(&file, id.to_string()));
+        let written = written.unwrap_or(Ok(()));
+        written.with_context(|| format!("cannot write to {}", file.display()))
+    }
+
     /// Prints what `up` would do.
     pub(crate) fn preview(&self, preview: &Preview) -> anyhow::Result<Exit> {
         match self.format {
@@ -144,11 +201,14 @@ impl Up {
     /// Builds a new lab.
     pub(crate) fn build(&self, lab: &Lab, backend: Backend) -> anyhow::Result<Exit> {
         let began = Instant::now();
+        if let Some(folder) = &self.report {
+            files::Folder(folder).check(&["ID"])?;
+        }
         let Some(status) = await_ready(self.daemon(backend)?, Launch::Build)? else {
             return Ok(Exit::Interrupted);
         };
         super::source::record(status.folder.as_ref(), &self.file)?;
-        print_up(&status, self.format, began)?;
+        self.print_built(&status, began)?;
         let seed = crate::run::seed(lab, self.seed);
         let varied = lab.clone().varied(seed);
         if let Some(ticket) = varied.ok().and_then(|it| it.ticket) {
@@ -159,6 +219,28 @@ impl Up {
             ));
         }
         Ok(Exit::Good)
+    }
+
+    fn print_built(&self, status: &Status, began: Instant) -> anyhow::Result<()> {
+        let built = Built {
+            status,
+            owner: self.owner,
+            report: self.report.as_ref().map(|it| it.join(&status.uid)),
+        };
+        if self.format == Format::Json {
+            return Ok(output::print(&output::json(built)?)?);
+        }
+        let mut notes = String::new();
+        if let Some(owner) = self.owner() {
+            notes += &format!("\nThe lab is temporary, and ends with {owner}.");
+        }
+        if let Some(folder) = built.report {
+            notes += &format!("\nAt its end it saves its logs in {}", folder.display());
+        }
+        notes.extend((!notes.is_empty()).then_some('\n'));
+        Ok(output::print_text(
+            &(show::up(status, began.elapsed()) + &notes),
+        )?)
     }
 
     fn daemon(&self, backend: Backend) -> anyhow::Result<Command> {
@@ -177,6 +259,13 @@ impl Up {
         }
         if self.expose == Some(Expose::Tun) {
             command.args(["--expose", "tun"]);
+        }
+        if let Some(Owner { id, start_time }) = self.owner() {
+            command.args(["--temporary", "--owner", &id.to_string()]);
+            command.args(["--owner-start-time", &start_time]);
+        }
+        if let Some(folder) = &self.report {
+            command.arg("--report").arg(folder);
         }
         Ok(command)
     }
@@ -205,7 +294,8 @@ pub(crate) fn launch(daemon: Command, format: Format, launch: Launch) -> anyhow:
     }
 }
 
-/// Reports a lab that is ready.
+/// Reports a kept lab that is ready.
+#[cfg(live)]
 pub(crate) fn print_up(status: &Status, format: Format, began: Instant) -> anyhow::Result<()> {
     match format {
         Format::Json => output::print(&output::json(status)?)?,
@@ -244,7 +334,7 @@ pub(crate) fn await_ready(mut daemon: Command, launch: Launch) -> anyhow::Result
         _ if has_arrived => Ok(None),
         Some(Response::Refused { refusal }) => bail!("{refusal}"),
         Some(Response::Status { status }) => Ok(Some(*status)),
-        _ => bail!("the lab ended before it was quorate"),
+        _ => bail!("the lab ended before it was ready"),
     }
 }
 

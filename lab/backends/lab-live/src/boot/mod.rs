@@ -62,6 +62,8 @@ struct Probes {
     success: Option<Instant>,
     /// When the last failed run ended, and why.
     failure: Option<FailedProbe>,
+    /// Why the last regular run has failed while the machine was starting.
+    at_start: Option<String>,
 }
 
 /// One boot of a machine. Once it is dropped, no more command is started.
@@ -114,6 +116,12 @@ impl Booted {
 
     pub(crate) fn stage(&self) -> Stage {
         self.stage.lock().clone()
+    }
+
+    /// Returns how the health check has last failed, if the machine is still starting.
+    pub(crate) fn failed_check(&self) -> Option<String> {
+        let why = self.probes.lock().at_start.clone();
+        why.filter(|_| self.stage() == Stage::Starting)
     }
 
     /// Asks for another run of the health check. Returns a phrase unless the check has succeeded
@@ -321,7 +329,10 @@ impl Run {
         };
         match result {
             Ok(()) => self.set(Stage::Healthy),
-            Err(_) if is_starting && !decides => return Duration::ZERO,
+            Err(why) if is_starting && !decides => {
+                self.probes.lock().at_start = Some(why);
+                return Duration::ZERO;
+            }
             Err(why) if is_starting => self.set(Stage::Unhealthy(format!(
                 "is unhealthy after {} (a slow start needs a longer `start-period`): {why}",
                 lab_file::span_text(grace)

@@ -72,6 +72,11 @@ pub fn serve(
         _ => daemon.start(startup),
     };
     let started = started.and_then(|()| daemon.play_scenario(startup));
+    let has_data = crate::live::stops_in_order();
+    let started = match daemon.is_over() && !has_data {
+        true => Err(NotStarted::Ended),
+        false => started,
+    };
     let started = started.and_then(|()| {
         let live = daemon.session.world_mut();
         let kept = live.begin_keeping().and_then(|()| live.end_trial());
@@ -83,7 +88,7 @@ pub fn serve(
         daemon.turn(Timestamp::NEVER);
     }
     let live = daemon.session.world_mut();
-    if live.keeping.is_asked_to_stop && !daemon.is_down {
+    if live.keeping.is_asked_to_stop && !daemon.is_down && crate::live::stops_in_order() {
         let _logged = live.stop_in_order().inspect_err(|why| eprintln!("{why}"));
     }
 }
@@ -119,11 +124,14 @@ impl Daemon {
                           NODE --force-quorum` goes on with the database of another"
                 .to_owned();
             let damage = (!self.warned.is_empty()).then_some(damage);
-            return Err(NotStarted::NoQuorum(damage.or_else(|| capacity.lacks())));
+            return Err(match damage.or_else(|| capacity.lacks()) {
+                Some(why) => NotStarted::NoQuorum(why),
+                None => NotStarted::LateQuorum(startup::not_ready(&self.session, Roles::None)),
+            });
         }
         if has_members && !is_quorate(&self.session) {
             let why = "no node can read its cluster database".to_owned();
-            return Err(NotStarted::NoQuorum(Some(why)));
+            return Err(NotStarted::NoQuorum(why));
         }
         if self.session.world().keeping.is_resumed {
             let until = self.now() + READ_MAX * self.session.world().clock_speed();

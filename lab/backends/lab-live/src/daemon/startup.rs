@@ -36,8 +36,12 @@ pub struct Startup {
 /// The reason why a lab has not started.
 #[derive(Clone, Debug)]
 pub enum NotStarted {
-    /// The lab did not reach quorum. Holds the cause if that is known, such as a full disk.
-    NoQuorum(Option<String>),
+    /// The lab cannot reach quorum for this reason, such as a full disk.
+    NoQuorum(String),
+    /// The lab did not reach quorum in time; a line for each node that is not up, and its output.
+    LateQuorum(Vec<String>),
+    /// The lab was told to end.
+    Ended,
     /// These steps of its scenario did not pass.
     Scenario(Vec<String>),
     /// These nodes and roles were not ready; a line each, and their details.
@@ -134,7 +138,21 @@ pub(super) fn not_ready(session: &Session<Live>, roles: Roles) -> Vec<String> {
     let lab = session.world();
     let seen = session.observe();
     let nodes = late_nodes(session, &seen).into_iter();
-    let nodes = nodes.map(|name| format!("node {name} is not up"));
+    let nodes = nodes.flat_map(|name| {
+        let line = format!("node {name} is not up: {}", why_not_up(lab, &name));
+        [line].into_iter().chain(log_tail(lab, &name))
+    });
+    let machines = lab.boots.unhealthy(&lab.plan).flat_map(|state| {
+        let problem = state
+            .problem()
+            .map(|it| match lab.boots.failed_check(state.station) {
+                Some(why) => format!("{it}, because its health check has not succeeded yet: {why}"),
+                None => it,
+            });
+        problem
+            .into_iter()
+            .chain(log_tail(lab, &state.machine.name))
+    });
     let mut groups = BTreeSet::from_iter(late_groups(session, &seen, roles));
     let mut exited = Vec::new();
     for resource in without_process(lab, &seen) {
@@ -142,11 +160,20 @@ pub(super) fn not_ready(session: &Session<Live>, roles: Roles) -> Vec<String> {
         exited.push(format!("the program of {} has exited", resource.name));
     }
     let groups = groups.into_iter().flat_map(|it| describe(lab, &seen, it));
-    nodes
-        .chain(exited)
-        .chain(lab.boots.unhealthy(&lab.plan).filter_map(|it| it.problem()))
-        .chain(groups)
-        .collect()
+    let mut lines = Vec::from_iter(nodes.chain(exited).chain(machines).chain(groups));
+    if lines.is_empty() {
+        let steady = lab_file::span_text(STEADY);
+        lines.push(format!("all is up now, but has not been for {steady} yet"));
+    }
+    lines
+}
+
+fn why_not_up(lab: &Live, name: &str) -> &'static str {
+    match lab.plan.names.node(name).and_then(|it| lab.machine(it)) {
+        Some(machine) if !machine.powered => "it has no power",
+        Some(machine) if !machine.runs => "its cluster service is not running",
+        _ => "its cluster service runs, but has not joined a cluster with quorum",
+    }
 }
 
 /// Returns the program resources that are online but have no process on this computer.
@@ -265,8 +292,7 @@ fn resource(lab: &Live, seen: &Observation, id: ResourceId, name: &str) -> Optio
     (state != ResourceState::Online).then(|| format!("  {name} is {}{status}", state.label()))
 }
 
-/// Returns the last lines that a node's programs have printed. A failure message must quote them,
-/// because the node's log is deleted with the lab.
+/// Returns the last lines that a machine's programs have printed.
 fn log_tail(lab: &Live, node: &str) -> Vec<String> {
     let lines = crate::part_logs::output_tail(&lab.folder().log(node));
     lines.iter().map(|it| format!("  {node}: {it}")).collect()

@@ -196,6 +196,11 @@ impl Boots {
         Some((format!("{name} {problem}"), stage.has_failed()))
     }
 
+    /// Returns how the health check of a machine that is still starting has last failed.
+    pub(crate) fn failed_check(&self, station: usize) -> Option<String> {
+        self.running.get(&station)?.failed_check()
+    }
+
     /// Iterates over the machines that do not work.
     pub(crate) fn unhealthy<'p>(&self, plan: &'p Plan) -> impl Iterator<Item = BootState<'p>> {
         let optional = &plan.programs.with_optional_command;

@@ -53,7 +53,7 @@ struct Switch {
     connections: u64,
     /// The stations on the storage network, which carries iSCSI between members and arrays.
     storage: Stations,
-    capture: Option<Capture>,
+    captures: Vec<Capture>,
 }
 
 #[derive(Debug)]
@@ -78,7 +78,7 @@ impl Fabric {
             routers: nic_start::routers(plan),
             connections: 0,
             storage: attached(plan, STORAGE_NETWORK),
-            capture: None,
+            captures: Vec::new(),
         };
         let fabric = Self {
             switch: Arc::new(Mutex::new(switch)),
@@ -125,7 +125,7 @@ impl Fabric {
 
     /// Begins to record every frame.
     pub(crate) fn record(&self, capture: Capture) {
-        self.switch.lock().capture = Some(capture);
+        self.switch.lock().captures.push(capture);
     }
 
     async fn serve(
@@ -156,7 +156,7 @@ fn attached(plan: &Plan, network: NetworkId) -> Stations {
 
 impl Switch {
     fn record(&self, network: NetworkId, frame: &[u8]) {
-        if let Some(capture) = &self.capture {
+        for capture in &self.captures {
             capture.record(network, frame);
         }
     }

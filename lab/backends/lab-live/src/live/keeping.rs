@@ -6,7 +6,9 @@ use std::fs;
 use std::path::PathBuf;
 use std::rc::Rc;
 use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::Sender;
+use std::time::Duration;
 
 use base::NodeId;
 use bottom::txlog::FileName;
@@ -24,10 +26,16 @@ pub(crate) const RELEASE: &str = "release";
 /// The file in the folder of a kept lab's node that tells a lost database from an eviction.
 pub(super) const MEMBER: &str = "member";
 
-/// The inbox of the kept lab that this process serves, once it has data to keep.
-static INBOX: OnceLock<Sender<Input>> = OnceLock::new();
+/// How long a lab without data to keep gets to end by itself.
+const END_MAX: Duration = Duration::from_secs(3);
 
-/// Asks the kept lab of this process to stop in order; returns false if there is none yet.
+/// The inbox of the lab that this process serves, once that is built.
+static INBOX: OnceLock<Sender<Input>> = OnceLock::new();
+static HAS_DATA: AtomicBool = AtomicBool::new(false);
+
+/// Asks the lab of this process to end, and with it the process. Returns true for a lab that stops
+/// in order. Returns false if the caller must take the lab down, because it is not built yet or has
+/// not ended in time.
 #[must_use]
 pub fn ask_to_stop() -> bool {
     let Some(inbox) = INBOX.get() else {
@@ -35,7 +43,15 @@ pub fn ask_to_stop() -> bool {
     };
     // A lab that no longer reads its inbox is stopping already.
     let _ = inbox.send(Input::Stop);
-    true
+    if !stops_in_order() {
+        std::thread::sleep(END_MAX);
+    }
+    stops_in_order()
+}
+
+/// Returns whether the lab of this process has data to keep.
+pub(crate) fn stops_in_order() -> bool {
+    HAS_DATA.load(Ordering::Relaxed)
 }
 
 /// The state of a lab's keeping during one run of its daemon.
@@ -75,6 +91,9 @@ impl Keeping {
         let folder = &self.site.folder;
         let path = folder.path();
         let mark = folder.built();
+        if self.site.options.is_temporary {
+            return Ok(());
+        }
         if !self.site.options.keeps_data {
             return fs::write(&mark, "").map_err(LabError::path("write to", &mark));
         }
@@ -89,8 +108,14 @@ impl Keeping {
             record.state = State::Started;
             record.ports = ports;
         })?;
-        INBOX.get_or_init(|| self.site.inbox.clone());
+        HAS_DATA.store(true, Ordering::Relaxed);
+        self.accept_stop();
         Ok(())
+    }
+
+    /// Lets [`ask_to_stop`] reach this lab.
+    pub(super) fn accept_stop(&self) {
+        INBOX.get_or_init(|| self.site.inbox.clone());
     }
 
     /// Records that this step of an update has succeeded.

@@ -90,6 +90,7 @@ pub(crate) use booting::BootState;
 pub(crate) use input::Input;
 pub(crate) use keeping::RELEASE;
 pub use keeping::ask_to_stop;
+pub(crate) use keeping::stops_in_order;
 pub use options::{Backend, LiveOptions};
 pub(crate) use publishing::ports_of;
 pub(crate) use setup::write_scripts;
@@ -331,6 +332,7 @@ impl Live {
     pub fn listen(&mut self) -> Result<(), LabError> {
         self.site.has_daemon.set(true);
         self.nics.serve_captures(&self.plan, &self.fabric)?;
+        self.keeping.accept_stop();
         self.site.listen_at(access::SOCKET)
     }
 
@@ -358,12 +360,16 @@ impl Live {
         self.machines.others.clear();
         self.nics.clear();
         self.own_disks.clear();
-        crate::remove::end(self.folder())
+        gate::remove_alone(self.folder())
     }
 }
 
 impl Drop for Live {
     fn drop(&mut self) {
+        let announced = gate::announce_end(self.folder(), Some(self));
+        if let (Err(why), Some(client)) = (announced, &self.until_gone) {
+            let _gone = client.send(admin_api::Response::refused(why));
+        }
         self.machines.servers.clear();
         gate::warn_if_not_removed(self.take_down());
         gate::forget(self.folder());

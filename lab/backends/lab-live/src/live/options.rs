@@ -47,6 +47,9 @@ pub struct LiveOptions {
     pub root: PathBuf,
     /// Whether the lab's data outlasts its daemon; see [`crate::kept`].
     pub keeps_data: bool,
+    /// Whether the lab may run beside others of its file, and so publishes its ports at free ones.
+    /// If its daemon is killed, `gc` deletes its data.
+    pub is_temporary: bool,
     /// Machines of backend `local` have network namespaces with adapters of their own.
     pub expose_tun: bool,
     /// Records the frames of those adapters.

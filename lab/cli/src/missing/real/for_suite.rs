@@ -31,6 +31,7 @@ pub(crate) fn gc(format: Format, _has_ledgers: bool) -> anyhow::Result<Exit> {
         std::fs::remove_dir_all(dead.folder.path())?;
         removed.push(serde_json::json!({ "uid": dead.folder.uid().as_str() }));
     }
+    crate::running::last_report::collect()?;
     output::print(&match format {
         Format::Json => output::json(serde_json::json!({ "version": 1, "removed": removed }))?,
         Format::Text => format!("dead labs removed: {}\n", removed.len()),

@@ -20,7 +20,7 @@ use crate::arguments::units;
 use crate::arguments::variables::Variables;
 use crate::running::show::{self, Stored};
 use crate::running::source::Source;
-use crate::running::{machine_table, requests, up};
+use crate::running::{down, machine_table, requests, up};
 use crate::terminal::exit::Exit;
 use crate::terminal::format::Format;
 use crate::terminal::output;
@@ -74,7 +74,12 @@ pub(super) struct Starting {
 impl Stop {
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
         if self.for_good {
-            Kept::lock(&LabFolder(client::find(self.lab.as_deref())?))?.stop()?;
+            let folder = client::find(self.lab.as_deref())?;
+            match folder.owner_file().exists() {
+                // Without its daemon, what is left would outlast the owner.
+                true => down::remove(&client::probe(folder))?,
+                false => drop(Kept::lock(&LabFolder(folder))?.stop()?),
+            }
             return Ok(Exit::Good);
         }
         let Some(lab) = find(self.lab.as_deref(), |it| it.is_running) else {
@@ -314,7 +319,7 @@ pub(super) fn find(word: Option<&str>, is_likely: fn(&Found) -> bool) -> Option<
         ([one], _) if is_kept(one) => return labs.pop(),
         ([one], _) => format!(
             "{} is not kept, so it can only be taken `down`; labs are kept once `up` has ended, on \
-             `local` and `docker`, without an external array",
+             `local` and `docker`, without --temporary or an external array",
             one.name
         ),
         ([], Some(word)) => format!("there is no lab `{word}`; `looksalive up FILE` builds one"),

@@ -25,7 +25,7 @@ pub(crate) fn take_turn(
     lab: &Lab,
     backend: Backend,
 ) -> anyhow::Result<Option<UnixListener>> {
-    if up.twin || backend.machines().is_none() || !can_be_kept(lab) {
+    if up.twin || up.temporary || backend.machines().is_none() || !can_be_kept(lab) {
         return Ok(None);
     }
     let mut hasher = DefaultHasher::new();
@@ -54,9 +54,9 @@ pub(crate) fn take_turn(
 /// or a second one is wanted.
 pub(crate) fn recognise(up: &Up, lab: &Lab, backend: Backend) -> anyhow::Result<Option<Exit>> {
     let mut labs = super::labs();
-    labs.retain(|it| it.name == lab.name);
+    labs.retain(|it| it.name == lab.name && !it.folder.owner_file().exists());
     let machines = backend.machines().filter(|_| can_be_kept(lab));
-    if up.twin || (machines.is_none() && !up.replace) {
+    if up.twin || up.temporary || (machines.is_none() && !up.replace) {
         return Ok(None);
     }
     let mut known = Vec::new();
@@ -78,6 +78,13 @@ pub(crate) fn recognise(up: &Up, lab: &Lab, backend: Backend) -> anyhow::Result<
     match (known.as_slice(), machines) {
         ([], _) => Ok(None),
         ([found], _) if up.replace => replace(up, lab, backend, found).map(Some),
+        ([found], _) if up.report.is_some() => {
+            output::error(&format!(
+                "{} exists, and only a new lab takes --report; add --temporary, --twin or --replace",
+                client::list([found])
+            ));
+            Ok(Some(Exit::Usage))
+        }
         ([found], Some(machines)) => update::follow(up, lab, machines, found).map(Some),
         _ => {
             output::error(&format!(

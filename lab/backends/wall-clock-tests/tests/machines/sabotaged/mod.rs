@@ -152,6 +152,7 @@ impl Factory for Nodes {
 fn options(nodes: &Nodes) -> LiveOptions {
     LiveOptions {
         keeps_data: false,
+        is_temporary: false,
         environment: Vec::new(),
         backend: Backend::Local,
         progress: |_| {},

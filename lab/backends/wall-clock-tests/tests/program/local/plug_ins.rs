@@ -181,6 +181,7 @@ fn a_plug_in_reads_control_codes_and_its_output_is_the_answer() {
     let bench = prepared();
     let options = LiveOptions {
         keeps_data: false,
+        is_temporary: false,
         environment: Vec::new(),
         backend: Backend::Local,
         progress: |_| {},
