@@ -7,7 +7,7 @@ use std::collections::HashMap;
 use std::fs;
 use std::future::Future;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use bollard::errors::Error;
@@ -39,6 +39,8 @@ pub(crate) struct Engine {
     docker: Docker,
     runtime: Arc<tokio::runtime::Runtime>,
     socket: PathBuf,
+    /// An engine runs several programs to describe itself, so it is asked only once.
+    info: Arc<OnceLock<SystemInfo>>,
 }
 
 /// The properties of an engine that affect how containers are created.
@@ -81,6 +83,7 @@ impl Engine {
                         docker,
                         runtime,
                         socket,
+                        info: Arc::default(),
                     });
                 }
                 Err(why) => reasons.push(format!("{}: {why}", socket.display())),
@@ -90,7 +93,11 @@ impl Engine {
     }
 
     pub(super) fn info(&self) -> Result<SystemInfo, LabError> {
-        self.run("describe itself", CALL_MAX, self.docker.info())
+        if let Some(info) = self.info.get() {
+            return Ok(info.clone());
+        }
+        let info = self.run("describe itself", CALL_MAX, self.docker.info())?;
+        Ok(self.info.get_or_init(|| info).clone())
     }
 
     /// Queries the engine's properties.

@@ -5,6 +5,7 @@
 
 use std::fs::{self, File};
 use std::io;
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
@@ -38,6 +39,19 @@ impl Image {
         }
         let tag = hex::encode(&hash.finalize()[..8]);
         Ok(Self { files, tag })
+    }
+
+    /// Returns a text that changes whenever a file of a program's image does. Unlike the tag, it
+    /// is found without reading the files.
+    pub(crate) fn stamp(program: &Path) -> io::Result<String> {
+        let stamp = |path: PathBuf| {
+            let file = fs::metadata(&path)?;
+            let place = format!("{} {} {}", path.display(), file.dev(), file.ino());
+            let changed = format!("{}.{}", file.ctime(), file.ctime_nsec());
+            Ok(format!("{place} {} {changed}\n", file.len()))
+        };
+        let files = [program.to_owned()].into_iter().chain(libraries(program)?);
+        files.map(stamp).collect()
     }
 
     /// Returns its tag: the beginning of the hash.

@@ -2,8 +2,8 @@
 //!
 //! An image outlives its lab, so the lab's own list of things to remove cannot track the image. Our
 //! label on an image does not prove that a lab built it, because any image built `FROM` ours
-//! inherits the label. So each image is recorded as an empty file, named after the image, in a
-//! state folder.
+//! inherits the label. So each image is recorded as a file, named after the image, in a state
+//! folder. The file is empty, or has the stamp of the program that has last used the image.
 
 use std::path::PathBuf;
 use std::{env, fs};
@@ -15,6 +15,20 @@ pub(super) fn record(name: &str) -> Option<fs::File> {
     platform::create_private_folder(&folder).ok()?;
     let file = fs::File::create(folder.join(name)).ok()?;
     file.lock().ok().map(|()| file)
+}
+
+/// Notes that an image, if it is recorded, is that of the program with this stamp.
+pub(super) fn note_stamp(name: &str, stamp: &str) {
+    let file = folder().map(|it| it.join(name)).filter(|it| it.exists());
+    let _only_saves_time = file.map(|it| fs::write(it, stamp));
+}
+
+/// Returns the name of the recorded image that has this stamp.
+pub(super) fn with_stamp(stamp: &str) -> Option<String> {
+    let folder = folder()?;
+    let has_stamp =
+        |name: &String| fs::read(folder.join(name)).is_ok_and(|it| it == stamp.as_bytes());
+    names().into_iter().find(has_stamp)
 }
 
 /// Returns the names of the recorded images.

@@ -15,8 +15,22 @@ use crate::wanted::Wanted;
 use crate::{LabError, LabFolder, Uid};
 
 impl Docker {
-    /// Builds the default image unless it exists; returns its name.
+    /// Returns the name of the default image, without hashing the program again if it is unchanged.
     fn image(&self, ledger: &mut Ledger) -> Result<String, LabError> {
+        let program = &self.docker_options.program;
+        let stamp = Image::stamp(program).map_err(LabError::path("read", program))?;
+        if let Some(name) = image_ledger::with_stamp(&stamp)
+            && self.engine.image(&name)?.is_some()
+        {
+            return Ok(name);
+        }
+        let name = self.import_image(ledger)?;
+        image_ledger::note_stamp(&name, &stamp);
+        Ok(name)
+    }
+
+    /// Builds the default image unless it exists; returns its name.
+    fn import_image(&self, ledger: &mut Ledger) -> Result<String, LabError> {
         let because = LabError::path("read", &self.docker_options.program);
         let image = Image::of(&self.docker_options.program).map_err(&because)?;
         let name = image.name();

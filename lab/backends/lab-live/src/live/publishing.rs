@@ -63,15 +63,7 @@ impl Ports {
         let shares_network = options.backend == Backend::Local && !options.expose_tun;
         let record = Record::read(folder)?;
         let mut earlier = record.iter().flat_map(|it| &it.ports);
-        for (publisher, name, mut port) in publishers(plan) {
-            // Not only if the port is taken: a test that relied on it would reach another lab.
-            if options.is_temporary && port.host.port() != 0 {
-                (options.progress)(&format!(
-                    "a temporary lab takes a free port instead of {}",
-                    port.host.port()
-                ));
-                port.host.set_port(0);
-            }
+        for (publisher, name, port) in publishers(plan) {
             // A port that the system has chosen is taken again if it is still free.
             let mut again = port;
             again
