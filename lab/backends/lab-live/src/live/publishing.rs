@@ -35,6 +35,22 @@ pub(crate) fn ports_of(plan: &Plan) -> impl Iterator<Item = (&String, Port)> {
     publishers(plan).map(|(_, name, port)| (name, port))
 }
 
+/// Lets the system choose all ports of this computer, for a temporary lab. That is done even for one
+/// that is free, because a test that relied on it would reach another lab as soon as two run.
+pub(super) fn choose_freely(plan: &mut Plan, progress: fn(&str)) {
+    let members = plan.members.iter_mut().map(|it| &mut it.machine);
+    let machines = members.chain(&mut plan.others);
+    let of_machines = machines.flat_map(|it| &mut it.software.ports);
+    let of_roles = plan.programs.role_ports.iter_mut().map(|(_, port)| port);
+    for port in of_machines.chain(of_roles).filter(|it| it.host.port() != 0) {
+        let named = port.host.port();
+        progress(&format!(
+            "a temporary lab takes a free port instead of {named}"
+        ));
+        port.host.set_port(0);
+    }
+}
+
 fn publishers(plan: &Plan) -> impl Iterator<Item = (Publisher, &String, Port)> {
     let of_machines = plan.machines().enumerate().flat_map(|(station, it)| {
         it.software

@@ -17,7 +17,7 @@ use lab_plan::Plan;
 use super::fabric::Fabric;
 
 use super::site::Site;
-use super::{Backend, LiveOptions, checkers, hosts, resolver, server};
+use super::{Backend, LiveOptions, checkers, hosts, publishing, resolver, server};
 use crate::docker::{self, Docker};
 use crate::gate::Gate;
 use crate::kept::{Record, Settings};
@@ -35,6 +35,9 @@ pub(super) fn prepare(
     options: &LiveOptions,
     folder: &LabFolder,
 ) -> Result<(), LabError> {
+    if options.is_temporary {
+        publishing::choose_freely(plan, options.progress);
+    }
     requirements::check(plan, options.backend, &options.program, folder.path())?;
     rhs::family::adopt();
     if !plan.programs.scripts.is_empty() {
