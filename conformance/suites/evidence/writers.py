@@ -33,6 +33,8 @@ class Writer:
     goes_on: bool = False
     # What it prints once it has written, if it then runs until it is interrupted.
     serves: str = ""
+    # A second command line, if only that makes it write.
+    then: str = ""
 
 
 def report(parameter: str, line: str, *, is_evidence: bool = False) -> Writer:
@@ -69,6 +71,13 @@ WRITERS = [
         "cluster log --destination",
         "cluster log --lab wired --destination {out}",
         is_evidence=True,
+    ),
+    Writer(
+        "up --report",
+        f"up {LAB} --backend sim --temporary --report {{out}}",
+        is_folder=True,
+        goes_on=True,
+        then="down one",
     ),
     Writer("swarm --report", "swarm --seeds 1 --for 1m --report {out}", is_folder=True),
     Writer("manual <DIR>", "manual {out}", is_folder=True),
@@ -124,7 +133,7 @@ INPUTS = """
 OTHERS = """
     bench, check, completion, down, events, exec, expect, explain, fault, gc, heal, inspect, job,
     lessons, logs, merge, new, nic, open, parity, ps, restore, schema, shares, snapshot, start,
-    stop, up
+    stop
 """
 
 PATH = r"(?:FILES?|DIR|FOLDER|PATH|REPORT)"
@@ -193,7 +202,9 @@ def run(program: str, writer: Writer, out: Path, values: dict[str, str]) -> Ende
                 if writer.serves and writer.serves in line:
                     time.sleep(0.3)
                     process.send_signal(signal.SIGTERM)
-            return Ended(process.wait(), printed)
+        if writer.then:
+            subprocess.run([program, *writer.then.split()], check=True, capture_output=True)
+        return Ended(process.wait(), printed)
 
 
 def files(folder: Path) -> list[Path]:

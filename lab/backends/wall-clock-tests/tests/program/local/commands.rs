@@ -30,6 +30,7 @@ fn a_lab_whose_role_does_not_start_is_taken_down_with_the_reason() {
             .into_iter()
             .any(names_program)
     );
+    assert!(bench.collect().is_empty());
     assert!(!bench.root().exists());
 }
 

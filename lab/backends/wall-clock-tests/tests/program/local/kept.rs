@@ -68,6 +68,7 @@ fn gc_leaves_the_data_of_a_killed_lab_even_without_its_record() {
     });
     fs::rename(lab.join("kept.json"), bench.file("record")).unwrap();
     assert!(ends_with(&bench, 3, &["gc"]).contains("kept.json is missing"));
+    assert!(does(&bench, &["ps"]).contains("its data stays"));
     fs::rename(bench.file("record"), lab.join("kept.json")).unwrap();
     assert!(does(&bench, &["gc"]).contains("`looksalive down "));
     does(&bench, &["start"]);

@@ -24,4 +24,5 @@ mod secrets;
 #[expect(dead_code, reason = "shared with the tests that need root")]
 mod software;
 mod targets;
+mod temporary;
 mod updates;

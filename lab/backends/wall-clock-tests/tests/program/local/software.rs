@@ -59,7 +59,7 @@ pub(crate) fn succeeds(bench: &Bench, argv: &[&str]) {
     assert!(output.status.success(), "{argv:?}: {errors}");
 }
 
-/// `check` warns of it, and `up` refuses the lab and leaves nothing.
+/// `check` warns of it, and `up` refuses the lab and leaves nothing but logs.
 pub(crate) fn is_named_and_refused(bench: &Bench, text: &str) {
     let up = bench.up_line();
     for (argv, code) in [([&["check"], &up[1..]].concat(), 0), (up.to_vec(), 3)] {
@@ -68,6 +68,7 @@ pub(crate) fn is_named_and_refused(bench: &Bench, text: &str) {
         assert!(errors.contains(text), "{argv:?}: {errors}");
         assert_eq!(output.status.code(), Some(code), "{errors}");
     }
+    assert!(bench.collect().is_empty());
     assert!(!bench.root().exists());
 }
 

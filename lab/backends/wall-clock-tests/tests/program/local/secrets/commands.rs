@@ -139,7 +139,7 @@ bench failover broken
 nic serve --fabric none --node none --addresses none broken n1
 nic watch 127.0.0.1 --by connect --count 1
 up LAB --dry-run
-up LAB --backend local --wait --timeout 3s
+up LAB --backend local --report OUT --wait --timeout 3s
 up LAB --backend local --wait
 ps
 inspect
