@@ -129,6 +129,14 @@ impl Folder {
     /// # Errors
     /// It cannot be created, or its root belongs to another user.
     pub fn create(&self) -> io::Result<()> {
+        // Another lab that ends meanwhile removes the root if that is still empty.
+        match self.create_once() {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => self.create_once(),
+            created => created,
+        }
+    }
+
+    fn create_once(&self) -> io::Result<()> {
         let root = self.path.parent().unwrap_or(Path::new("."));
         platform::create_private_folder(root)?;
         if !platform::local::is_own(root)? {
