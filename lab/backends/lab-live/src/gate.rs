@@ -44,9 +44,10 @@ impl Gate {
 /// Has `observer` called before the lab of this process is taken down, for whatever reason. It gets
 /// the lab's state, unless the lab is not built yet or does not react. It may be called again after
 /// that. Its error goes to the client that has asked for the end.
-pub fn before_end(
-    observer: impl Fn(&LabFolder, Option<&dyn Backend>) -> Result<(), String> + Send + Sync + 'static,
-) {
+pub fn before_end<F>(observer: F)
+where
+    F: Fn(&LabFolder, Option<&dyn Backend>) -> Result<(), String> + Send + Sync + 'static,
+{
     BEFORE_END.get_or_init(|| Box::new(observer));
 }
 

@@ -117,11 +117,11 @@ fn check_start(up: &Up, session: &mut Session) -> anyhow::Result<()> {
     let status = admin_server::status::of(session);
     ensure!(
         status.quorate || session.lab().cluster.members.is_empty(),
-        "the lab did not become quorate, because its nodes did not gather a majority of the votes"
+        "the lab did not become quorate, because its nodes have formed no cluster"
     );
     for role in status.groups.iter().filter(|_| up.wait) {
         let resources = role.resources.iter();
-        let failed = resources.filter(|it| it.state == Some(ResourceState::Failed));
+        let failed = resources.filter(|it| it.state != Some(ResourceState::Online));
         ensure!(
             role.state != Some(GroupState::Failed),
             "the lab is not ready: {} has failed, because {} did not come online",

@@ -35,8 +35,8 @@ pub(crate) fn ports_of(plan: &Plan) -> impl Iterator<Item = (&String, Port)> {
     publishers(plan).map(|(_, name, port)| (name, port))
 }
 
-/// Lets the system choose all ports of this computer, for a temporary lab. That is done even for one
-/// that is free, because a test that relied on it would reach another lab as soon as two run.
+/// Lets the system choose all ports of this computer, for a temporary lab. Even a free one is not
+/// taken, because a test that relied on it would reach another lab as soon as two run.
 pub(super) fn choose_freely(plan: &mut Plan, progress: fn(&str)) {
     let members = plan.members.iter_mut().map(|it| &mut it.machine);
     let machines = members.chain(&mut plan.others);

@@ -80,7 +80,7 @@ pub(crate) fn recognise(up: &Up, lab: &Lab, backend: Backend) -> anyhow::Result<
         ([found], _) if up.replace => replace(up, lab, backend, found).map(Some),
         ([found], _) if up.report.is_some() => {
             output::error(&format!(
-                "{} exists, and only a new lab takes --report; add --temporary, --twin or --replace",
+                "{} exists, and only a new lab takes --report; add --temporary or --replace",
                 client::list([found])
             ));
             Ok(Some(Exit::Usage))
