@@ -59,6 +59,27 @@ fn status(verdict: Verdict, detail: Option<&str>) -> TestCaseStatus {
         Verdict::Inconclusive => TestCaseStatus::non_success(NonSuccessKind::Error),
     };
     status.set_type(verdict.label());
-    status.set_message(detail.unwrap_or(verdict.label()));
+    // GitLab shows only the content of the element; Jenkins and Azure DevOps also its message.
+    let reason = detail.unwrap_or(verdict.label());
+    status.set_message(reason).set_description(reason);
     status
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::run::case::of_run;
+
+    #[test]
+    fn the_reason_is_the_content_of_every_case_that_has_not_passed() {
+        for (verdict, element) in [
+            (Verdict::Failed, "failure"),
+            (Verdict::Inconclusive, "error"),
+            (Verdict::NotApplicable, "skipped"),
+        ] {
+            let case = of_run("step".to_owned(), verdict, Some("1 < 2".to_owned()));
+            let xml = of_cases(TestSuite::new("lab"), vec![case]).unwrap();
+            assert!(xml.contains(&format!(">1 &lt; 2</{element}>")), "{xml}");
+        }
+    }
 }
