@@ -105,7 +105,6 @@ export const RunReport = ({ report, chapters = [], commands = [] }) => useMemo((
   <section id="report" aria-labelledby="report-title" tabindex="0">
     <h2 id="report-title">Report <${Verdict} is=${report.verdict} />${skipped(report)}</h2>
     ${report.why && html`<p>Inconclusive: ${report.why}</p>`}
-    ${report.overload && report.verdict !== "passed" && html`<p class="bad">Warning: ${report.overload.text}</p>`}
     ${report.lab_errors?.map((it) => html`<p class="bad">Lab error: ${it}</p>`)}
     ${report.not_tested && html`<p>Not tested: ${report.not_tested}</p>`}
     ${report.short_timers?.map((it) => html`<p>Short timer: ${it.what}</p>`)}

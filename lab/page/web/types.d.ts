@@ -271,7 +271,6 @@ export interface Report {
   verdict: string;
   why?: string;
   lab_errors?: string[];
-  overload?: { text: string };
   not_tested?: string;
   closing?: string[];
   short_timers?: { what: string }[];

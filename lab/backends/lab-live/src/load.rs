@@ -1,73 +1,110 @@
-//! Measures the load of this computer while a lab runs, which may explain a failure in the report.
+//! Measures the trouble that this computer makes for a lab: delays, and a full disk.
 //!
-//! A late timer shows that the lab's own process was starved or suspended. Containers are scheduled
-//! separately and can starve while that timer is on time, so the kernel's CPU pressure is read too.
+//! A late timer shows that the lab's own process was starved or suspended. Its machines can starve
+//! while that timer is on time, so the kernel is also asked how long their threads have waited for
+//! a CPU. The load of other processes does not count unless it delays the lab.
 
-use std::sync::{Arc, Mutex, PoisonError};
-use std::time::{Duration, Instant};
-use std::{fs, thread};
+mod waits;
 
-use lab_backend::backend::Overload;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::thread;
+use std::time::Duration;
 
-const SAMPLE_EVERY: Duration = Duration::from_millis(50);
-/// Its format is in the Linux documentation, `accounting/psi.rst`.
-const PRESSURE_FILE: &str = "/proc/pressure/cpu";
+use base::Timestamp;
+use lab_backend::trouble::{FullDisk, Meter, Trouble};
+use runtime::Clock;
 
-/// The highest measurements so far.
-#[derive(Debug, Default)]
-struct Peaks {
-    delay: Duration,
-    cpu_pressure: Option<f64>,
-}
+use crate::LabFolder;
+use crate::capacity::Capacity;
+use waits::CpuWaits;
 
-/// Samples the load in a thread of its own until it is dropped.
+/// The real time for which the timer is set.
+const TICK: Duration = Duration::from_millis(50);
+/// The number of ticks in a sample, unless a reader needs it earlier.
+const TICKS_PER_SAMPLE: u32 = 5;
+/// A sample counts as a delay if the lab has lost at least one part in so many of it.
+const DELAYED_FROM: u32 = 5;
+
+/// Takes samples in a thread of its own until it is dropped.
 #[derive(Debug)]
-pub(crate) struct LoadMonitor(Arc<Mutex<Peaks>>);
+pub(crate) struct LoadMonitor(Mutex<Sampler>);
 
 impl LoadMonitor {
-    pub(crate) fn start() -> Self {
-        let peaks = Arc::<Mutex<Peaks>>::default();
-        let shared = Arc::downgrade(&peaks);
-        let mut before = Instant::now();
+    /// Starts to measure. Call it in the thread that drives the lab.
+    pub(crate) fn start(folder: &LabFolder, clock: Clock) -> Arc<Self> {
+        let now = clock.mono();
+        let monitor = Arc::new(Self(Mutex::new(Sampler {
+            clock,
+            capacity: Capacity::watch(folder.path()),
+            waits: CpuWaits::of(folder.uid()),
+            began: now,
+            timer_due: now + TICK * clock.speed(),
+            timer_late: Duration::ZERO,
+            trouble: Arc::default(),
+        })));
+        let shared = Arc::downgrade(&monitor);
         thread::spawn(move || {
-            while let Some(peaks) = shared.upgrade() {
-                thread::sleep(SAMPLE_EVERY);
-                let text = fs::read_to_string(PRESSURE_FILE).unwrap_or_default();
-                let pressure = cpu_pressure(&text);
-                let now = Instant::now();
-                let mut peaks = peaks.lock().unwrap_or_else(PoisonError::into_inner);
-                peaks.delay = peaks.delay.max((now - before).saturating_sub(SAMPLE_EVERY));
-                if pressure > peaks.cpu_pressure {
-                    peaks.cpu_pressure = pressure;
-                }
-                before = now;
+            while let Some(monitor) = shared.upgrade() {
+                monitor.sampler().tick();
+                thread::sleep(TICK);
             }
         });
-        Self(peaks)
+        monitor
     }
 
-    /// Returns the worst load so far, if it was abnormal.
-    pub(crate) fn overload(&self) -> Option<Overload> {
-        let peaks = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        Overload::of(peaks.delay, peaks.cpu_pressure)
+    fn sampler(&self) -> MutexGuard<'_, Sampler> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-/// Returns the share of the last ten seconds in which a process waited for a CPU, in percent.
-fn cpu_pressure(text: &str) -> Option<f64> {
-    let (percent, _) = text.strip_prefix("some avg10=")?.split_once(' ')?;
-    percent.parse().ok()
+impl Meter for LoadMonitor {
+    fn read(&self) -> Arc<Trouble> {
+        // After a stall, the reader may well run before the thread of the timer.
+        let mut sampler = self.sampler();
+        sampler.sample_after(TICK);
+        sampler.trouble.clone()
+    }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
+#[derive(Debug)]
+struct Sampler {
+    clock: Clock,
+    capacity: Capacity,
+    waits: CpuWaits,
+    /// The start of the current sample.
+    began: Timestamp,
+    /// From when on the timer is late, beyond what `timer_late` has.
+    timer_due: Timestamp,
+    /// The lateness of the timer in the current sample.
+    timer_late: Duration,
+    trouble: Arc<Trouble>,
+}
 
-    #[test]
-    fn pressure_is_the_average_of_ten_seconds() {
-        let text = "some avg10=1.15 avg60=0.81 avg300=0.21 total=28715202352\n\
-                    full avg10=0.00 avg60=0.00 avg300=0.00 total=0\n";
-        assert_eq!(cpu_pressure(text), Some(1.15));
-        assert_eq!(cpu_pressure(""), None);
+impl Sampler {
+    fn tick(&mut self) {
+        let now = self.sample_after(TICK * TICKS_PER_SAMPLE);
+        self.timer_due = now + TICK * self.clock.speed();
+    }
+
+    /// Ends the current sample if it has lasted for this real time, and returns the time.
+    fn sample_after(&mut self, least: Duration) -> Timestamp {
+        let speed = self.clock.speed();
+        let now = self.clock.mono();
+        self.timer_late += now.since(self.timer_due);
+        self.timer_due = self.timer_due.max(now);
+        let length = now.since(self.began);
+        if length < least * speed {
+            return now;
+        }
+        self.began = now;
+        let late = std::mem::take(&mut self.timer_late);
+        let lost = late.max(self.waits.longest() * speed);
+        if lost >= length / DELAYED_FROM {
+            Arc::make_mut(&mut self.trouble).add_delay(now - length.max(lost)..now, lost);
+        }
+        if let Some(text) = self.capacity.room() {
+            Arc::make_mut(&mut self.trouble).full_disk = Some(FullDisk { at: now, text });
+        }
+        now
     }
 }

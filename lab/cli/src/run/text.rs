@@ -65,8 +65,8 @@ pub(super) fn render(run: &RunReport, all_overlaps: bool) -> String {
     text
 }
 
-/// Formats the failures of programs with their last output, and any overload. Returns nothing for
-/// a passed run, because a program whose node loses its disk is expected to fail.
+/// Formats the failures of programs with their last output. Returns nothing for a passed run,
+/// because a program whose node loses its disk is expected to fail.
 pub(super) fn causes(run: &RunReport) -> String {
     let all = run
         .program_failures
@@ -91,7 +91,6 @@ pub(super) fn causes(run: &RunReport) -> String {
             "{left_out} more failures of programs are in --report and --html"
         );
     }
-    text.extend(run.overload_warning().map(|it| format!("warning: {it}\n")));
     text
 }
 

@@ -6,7 +6,8 @@
 //!   [`checkers`] hold the invariants.
 //! - [`log`] is what has happened, and [`words`] says it in English. [`doubts`] are the rules
 //!   without a source.
-//! - [`shell`] and [`crash`] are what only a backend with real programs offers.
+//! - [`shell`] and [`crash`] are what only a backend with real programs offers, and [`trouble`] is
+//!   what the computer can do to such a backend.
 
 mod applications;
 pub mod backend;
@@ -26,6 +27,7 @@ mod products;
 pub mod requests;
 pub mod serving;
 pub mod shell;
+pub mod trouble;
 pub mod words;
 
 pub use applications::{Applications, LostFile, OwnFiles, PowerLoss, ProgramFailure};

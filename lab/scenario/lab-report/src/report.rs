@@ -16,8 +16,8 @@ pub mod writes;
 
 use base::Generation;
 use lab_backend::ProgramFailure;
-use lab_backend::backend::Overload;
 use lab_backend::millis::Millis;
+use lab_backend::trouble::Overload;
 use serde::{Deserialize, Serialize};
 
 pub use closing::{DoubtSeen, LimitKind, MeasuredLimit};
@@ -320,7 +320,7 @@ pub struct RunReport {
     /// The errors of the lab's own machinery. A run with one does not pass.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub lab_errors: Vec<String>,
-    /// The load of the computer, if it was too high to run the lab on time.
+    /// The delays that this computer has caused, whatever the verdict.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub overload: Option<Overload>,
     /// The first crash state (disk contents after a simulated power loss) that a server did not
@@ -390,14 +390,4 @@ fn generation_label<S: serde::Serializer>(
     serializer: S,
 ) -> Result<S::Ok, S::Error> {
     serializer.serialize_str(generation.label())
-}
-
-impl RunReport {
-    /// Returns the overload of a run that did not pass.
-    #[must_use]
-    pub fn overload_warning(&self) -> Option<&Overload> {
-        self.overload
-            .as_ref()
-            .filter(|_| self.verdict != Verdict::Passed)
-    }
 }

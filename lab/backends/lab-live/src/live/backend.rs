@@ -280,10 +280,6 @@ impl Backend for Live {
         self.own_disks.shut_down(station);
     }
 
-    fn overload(&self) -> Option<lab_backend::backend::Overload> {
-        self.load.overload()
-    }
-
     fn applications(&self) -> Option<&dyn Applications> {
         Some(self)
     }

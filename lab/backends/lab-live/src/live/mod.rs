@@ -140,7 +140,6 @@ pub struct Live {
     _span: tracing::span::EnteredSpan,
     // Rotates the logs while the lab exists.
     _cutter: Cutter,
-    load: LoadMonitor,
 }
 
 impl Live {
@@ -211,14 +210,13 @@ impl Live {
         let others = arrays.split_off(plan.arrays.len().min(arrays.len()));
         let servers = plan.members.iter().zip(made);
         let servers = servers.map(|(member, machine)| Server::new(member, machine, folder));
+        let servers = servers.collect::<Result<_, _>>()?;
+        let mut state = setup::state(plan, networks, &site);
+        state.meter = Some(LoadMonitor::start(folder, clock));
         let mut lab = Self {
-            load: LoadMonitor::start(),
             _cutter: Cutter::start(folder.path().join("logs")),
-            machines: Machines {
-                servers: servers.collect::<Result<_, _>>()?,
-                others,
-            },
-            state: setup::state(plan, networks, &site),
+            machines: Machines { servers, others },
+            state,
             ledger,
             inbox: Inbox::new(receiver),
             schedule: Schedule::new(clock),

@@ -94,16 +94,7 @@ pub(crate) fn failures(report: &RunReport) -> Vec<Failure> {
         let last_line = cause.output.last().map(|it| format!(": {it}"));
         failure.what += &format!("; {cause}{}", last_line.unwrap_or_default());
     }
-    for failure in &mut all {
-        failure.what += &overload(report);
-    }
     all
-}
-
-/// Returns the warning about an overloaded computer as a suffix for a reason, or an empty string.
-fn overload(report: &RunReport) -> String {
-    let warning = report.overload_warning();
-    warning.map(|it| format!("; {it}")).unwrap_or_default()
 }
 
 /// Returns the reason why a run is inconclusive.
@@ -113,5 +104,5 @@ pub(crate) fn doubt(report: &RunReport) -> String {
         .iter()
         .find(|it| it.verdict == Verdict::Inconclusive);
     let step = step.map(|it| format!("{}: {}", it.text, it.detail.as_deref().unwrap_or("open")));
-    report.why.clone().or(step).unwrap_or_default() + &overload(report)
+    report.why.clone().or(step).unwrap_or_default()
 }

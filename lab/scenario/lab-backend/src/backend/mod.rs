@@ -8,7 +8,6 @@ mod client;
 mod commands;
 mod fault_target;
 mod holds;
-mod overload;
 mod state;
 mod touched;
 
@@ -37,7 +36,6 @@ pub use client::{Client, Look};
 pub use commands::{FaultCommand, MachineCommand};
 pub use fault_target::FaultTarget;
 pub use holds::IoHolds;
-pub use overload::Overload;
 pub(crate) use state::ActiveMachineFault;
 pub use state::{BackendInfo, LabState};
 pub use touched::{RolesToCheck, TouchCursor};
@@ -193,11 +191,6 @@ pub trait Backend: Any + Deref<Target = LabState> {
     /// Ends the command and writes out the files of a machine that is about to shut down
     /// gracefully.
     fn shut_down(&mut self, _station: usize) {}
-
-    /// Returns the load of the computer, if it has been too high to run the lab on time.
-    fn overload(&self) -> Option<Overload> {
-        None
-    }
 
     /// Returns the user's programs, if the backend runs them.
     fn applications(&self) -> Option<&dyn Applications> {

@@ -30,6 +30,7 @@ use crate::backend::IoHolds;
 use crate::checkers::{Asked, Change, Checkers, Scene, is_active};
 use crate::log::Log;
 use crate::lookup::disk_of;
+use crate::trouble::{Meter, Trouble};
 
 /// The boot of a machine that is a process or container, and so could start at once.
 const PROCESS_BOOT: Duration = Duration::from_secs(2);
@@ -84,6 +85,8 @@ pub struct LabState {
     pub checkers: Checkers,
     /// The errors of the lab's own machinery, such as an address that could not be removed.
     pub errors: Vec<String>,
+    /// The measurement of this computer's trouble; absent in virtual time.
+    pub meter: Option<Arc<dyn Meter>>,
     /// A counter of observable changes.
     pub changes: u64,
     pub(super) touched: Touched,
@@ -125,6 +128,7 @@ impl LabState {
             tap: None,
             checkers: Checkers::standard(),
             errors: Vec::new(),
+            meter: None,
             changes: 0,
             touched: Touched::default(),
             followed: None,
@@ -140,6 +144,11 @@ impl LabState {
     pub fn malfunction(&self) -> Option<String> {
         let first = self.errors.first()?;
         Some(format!("the lab itself did not work: {first}"))
+    }
+
+    /// Returns the trouble that this computer has made so far; `None` in virtual time.
+    pub(crate) fn trouble(&self) -> Option<Arc<Trouble>> {
+        self.meter.as_ref().map(|it| it.read())
     }
 
     /// Returns a node's machine.

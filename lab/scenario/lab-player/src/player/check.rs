@@ -1,6 +1,7 @@
 //! Checks one expectation or condition of a scenario, and writes the verdict into its report row.
 
 use base::Timestamp;
+use lab_backend::trouble::Overrun;
 use lab_file::model::{ClockStart, Expectation, Mode, Timing};
 use lab_file::span_text;
 use lab_report::report::{Step, StepType};
@@ -60,6 +61,7 @@ impl Check {
         if let Some(since) = early.is_next_since {
             rows.steps[self.row].at = since.into();
         }
+        let limit = early.limit();
         match early.progress {
             Progress::Counting | Progress::Leftover | Progress::Recorded => {
                 self.watch = self.watch.counted_from(early.began)
@@ -75,11 +77,20 @@ impl Check {
             }
             Progress::Missed(found) => {
                 self.decide(testbed, rows, Err(found));
+                // It has had no overtime, but may have come true during the action.
+                let has_come = self.watch.check_in_passing(testbed).is_ok();
+                let late = limit.filter(|_| has_come).map(|it| testbed.now().since(it));
+                rows.misses.entry(self.row).and_modify(|miss| {
+                    miss.period.start = early.began;
+                    miss.overrun = late.map_or(Overrun::Unknown, Overrun::By);
+                });
                 return None;
             }
             Progress::Decided(at, found) => {
                 self.watch = early.watch;
                 self.decide(testbed, rows, found);
+                let miss = rows.misses.entry(self.row);
+                miss.and_modify(|it| it.period.end = at);
                 let row = &mut rows.steps[self.row];
                 (row.at, row.until) = (self.watch.began().into(), at.into());
                 return None;
@@ -153,6 +164,8 @@ impl Check {
                 rows.decide(testbed, self.row, Decision::inconclusive(why));
             }
             Err(found) => {
+                let miss = self.watch.miss(testbed.now(), testbed.target.plan());
+                rows.misses.insert(self.row, miss);
                 let mut decision = Decision::from(found);
                 decision
                     .detail

@@ -10,6 +10,7 @@ use std::time::Duration;
 use base::{ResourceState, Timestamp};
 use lab_backend::backend::Backend;
 use lab_backend::observation::Observer;
+use lab_backend::trouble::{Miss, Overrun};
 use lab_file::model::{Claim, ClockStart, Expectation, Timing};
 use lab_report::report::{LimitKind, MeasuredLimit, Verdict};
 use lab_session::claims::Found;
@@ -119,6 +120,14 @@ impl ClientLimit {
             }
             (now < end.min(busy_at + client.interval() + RECONNECT_TIME)).then_some(now + POLL)
         }
+    }
+
+    /// Returns the outage that has exceeded this limit, as a miss.
+    pub(super) fn miss(&self, clients: &[Record]) -> Option<Miss> {
+        let client = &clients[self.client];
+        let longest = client.outages_in(self.period.clone()).max_by_key(length)?;
+        let overrun = length(&longest).checked_sub(self.most?)?;
+        Some(Miss::new(longest, Overrun::By(overrun)))
     }
 
     /// Describes the outage that has failed this limit, with its length so far.

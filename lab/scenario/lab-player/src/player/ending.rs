@@ -107,6 +107,9 @@ impl Player<'_> {
             if let Some(why) = limit.failure(&self.testbed.clients, self.hides_causes) {
                 self.rows.steps[limit.row].detail = Some(why);
             }
+            if let Some(miss) = limit.miss(&self.testbed.clients) {
+                self.rows.misses.insert(limit.row, miss);
+            }
         }
     }
 

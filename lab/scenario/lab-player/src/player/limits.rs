@@ -1,12 +1,17 @@
 //! Checks the lab file's limits on failover time and node memory.
 
+use base::Timestamp;
 use lab_backend::backend::Backend;
 use lab_backend::millis::Millis;
+use lab_backend::trouble::{Miss, Overrun};
 use lab_file::model::Lab;
 use lab_report::report::{Broken, Failover, LimitKind, MeasuredLimit, Unchecked};
 use lab_report::statistics::percentile;
 
 use super::downtime::{RESOLUTION, RoleOutage};
+
+/// The name of the limit on failover times.
+pub(super) const FAILOVER_LIMIT: &str = "failover-p99";
 
 /// Returns the exceeded limits. `outages` are the role outages longer than the failover limit.
 pub(super) fn exceeded(
@@ -22,7 +27,7 @@ pub(super) fn exceeded(
         what,
     };
     let slow = too_slow(lab, failovers, outages, world.now().into());
-    let slow = slow.map(|what| broken("failover-p99", what));
+    let slow = slow.map(|what| broken(FAILOVER_LIMIT, what));
     let big = too_big(lab, world).map(|what| broken("node-memory", what));
     slow.into_iter().chain(big).collect()
 }
@@ -35,7 +40,7 @@ pub(super) fn unchecked(
 ) -> Option<Unchecked> {
     let is_measured = percentile_99(failovers, outages, Millis(0.0)).is_some();
     (lab.invariants.failover_max.is_some() && !is_measured).then(|| Unchecked {
-        invariant: "failover-p99",
+        invariant: FAILOVER_LIMIT,
         why: "no group failed over".to_owned(),
     })
 }
@@ -45,7 +50,7 @@ pub(super) fn measured(
     lab: &Lab,
     failovers: &[Failover],
     outages: &[RoleOutage],
-    now: base::Timestamp,
+    now: Timestamp,
 ) -> Option<MeasuredLimit> {
     let limit = lab.invariants.failover_max?;
     let took = percentile_99(failovers, outages, now.into())?;
@@ -56,9 +61,22 @@ pub(super) fn measured(
             LimitKind::FailoverP99,
             limit,
             Some(took.duration()),
-            base::Timestamp::ZERO..now,
+            Timestamp::ZERO..now,
         )
     })
+}
+
+/// Returns the outages that have exceeded the limit on failovers, as misses.
+pub(super) fn misses(lab: &Lab, outages: &[RoleOutage], world: &dyn Backend) -> Vec<Miss> {
+    let most = lab.invariants.failover_max.unwrap_or_default();
+    let miss = |RoleOutage { role, period, .. }: &RoleOutage| Miss {
+        period: period.from..period.to.unwrap_or(world.now()),
+        overrun: period
+            .length()
+            .map_or(Overrun::Hopeless, |it| Overrun::By(it.saturating_sub(most))),
+        roles: Vec::from_iter(world.plan.names.group(role)),
+    };
+    outages.iter().map(miss).collect()
 }
 
 fn too_slow(

@@ -270,6 +270,7 @@ impl<'p> Player<'p> {
                 .flat_map(|(downtime, world)| downtime.too_long(world))
                 .collect(),
             steps: rows.steps,
+            misses: rows.misses,
             began: self.began,
             clients: testbed.clients,
             disruptions: rows.disruptions,

@@ -4,7 +4,10 @@
 //! it is decided. It may be decided again: a fault passes at first, and later evidence can take
 //! that back.
 
+use std::collections::BTreeMap;
+
 use base::Timestamp;
+use lab_backend::trouble::Miss;
 use lab_file::model::{self, Action, DrillStep, Ending, Fault, Lab, SimpleStep, StepKind, Timing};
 use lab_file::position::Position;
 use lab_report::report::{MeasuredLimit, Step, StepType, Verdict};
@@ -41,6 +44,8 @@ pub(super) struct Rows<'p> {
     pub(super) disruptions: Vec<DisruptiveRow>,
     /// How the deadlines of the decided expectations were met.
     pub(super) limits: Vec<MeasuredLimit>,
+    /// The failed rows for which it is known how much time they lacked.
+    pub(super) misses: BTreeMap<usize, Miss>,
     pub(super) clock: ClockEvent,
     /// The end of the latest `run`, or of an expectation with `for`.
     pub(super) waited_until: Timestamp,
@@ -59,6 +64,7 @@ impl<'p> Rows<'p> {
             unchecked_fault: None,
             disruptions: Vec::new(),
             limits: Vec::new(),
+            misses: BTreeMap::new(),
             clock: ClockEvent::default(),
             waited_until: Timestamp::ZERO,
             drill: DrillProgress::default(),
@@ -302,13 +308,18 @@ impl<'p> Rows<'p> {
         let Some(row) = failed.and_then(|it| self.steps.get_mut(it)) else {
             return false;
         };
-        let result = match row.verdict {
-            Verdict::Inconclusive => "is inconclusive",
-            _ => "failed",
-        };
-        row.warning = Some(format!("it {result}, so the steps after it were not run"));
+        row.warning = Some(stop_warning(row.verdict));
         true
     }
+}
+
+/// Returns the warning of a step that has ended the run with this verdict.
+pub(super) fn stop_warning(verdict: Verdict) -> String {
+    let result = match verdict {
+        Verdict::Inconclusive => "is inconclusive",
+        _ => "failed",
+    };
+    format!("it {result}, so the steps after it were not run")
 }
 
 /// Returns the type under which the report lists a step.

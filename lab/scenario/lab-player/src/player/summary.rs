@@ -1,9 +1,12 @@
 //! Builds the report of a run, with its verdict and the list of what was not checked.
 
+use std::collections::BTreeMap;
+
 use base::Timestamp;
 use lab_backend::Applications;
 use lab_backend::backend::Backend;
 use lab_backend::checkers::{Overlap, Violation};
+use lab_backend::trouble::{self, Miss, Overload, Overrun};
 use lab_file::model::{Invariant, Keep, Lab, Skipped};
 use lab_report::database_text;
 use lab_report::report::clients::ClientTimeline;
@@ -16,7 +19,7 @@ use lab_report::report::{
 use lab_session::Session;
 
 use super::downtime::RoleOutage;
-use super::rows::DisruptiveRow;
+use super::rows::{DisruptiveRow, stop_warning};
 use super::step_log::StepLog;
 use super::{failover, limits};
 use crate::workload::{Disruption, Record};
@@ -45,6 +48,7 @@ pub(super) fn is_wanted(checker: &str, rules: &[Invariant]) -> bool {
 pub struct Played {
     /// The steps, as a report has them.
     pub steps: Vec<Step>,
+    pub(super) misses: BTreeMap<usize, Miss>,
     pub(crate) began: Timestamp,
     pub(crate) clients: Vec<Record>,
     pub(super) timelines: Vec<ClientTimeline>,
@@ -107,6 +111,8 @@ impl Played {
             record.assess(&disruptions, session.world());
         }
         let mut report = self.report_so_far(session.world(), lab, seed);
+        self.excuse_steps(session.world());
+        let slow_failovers = self.excuse_failovers(lab, &mut report.violations, session.world());
         session.world_mut().end_lab();
         let violations = session.world().checkers.violations().iter().map(broken);
         report.violations.splice(0..0, violations);
@@ -115,6 +121,7 @@ impl Played {
         let doubt = session
             .world()
             .malfunction()
+            .or(slow_failovers)
             .or_else(|| self.doubt(lab, &report.workloads))
             .or_else(|| self.unmeasured(lab, &report.failovers))
             .or_else(|| report.settings.doubt());
@@ -134,6 +141,40 @@ impl Played {
         (report.steps, report.clients) = (self.steps, self.timelines);
         report.close(&session.world().doubts);
         report
+    }
+
+    /// Makes the failed steps inconclusive that this computer's trouble could explain.
+    fn excuse_steps(&mut self, world: &dyn Backend) {
+        let steps = self.steps.iter_mut().enumerate();
+        for (row, step) in steps.filter(|(_, step)| step.verdict == Verdict::Failed) {
+            let [at, until] = [step.at, step.until].map(|it| Timestamp::ZERO + it.duration());
+            let miss = self.misses.remove(&row);
+            let miss = miss.unwrap_or(Miss::new(at..until, Overrun::Unknown));
+            let Some(excuse) = trouble::excuse(world, &miss) else {
+                continue;
+            };
+            step.verdict = Verdict::Inconclusive;
+            step.detail = Some(excuse.added_to(step.detail.as_deref().unwrap_or_default()));
+            if step.warning == Some(stop_warning(Verdict::Failed)) {
+                step.warning = Some(stop_warning(step.verdict));
+            }
+        }
+    }
+
+    /// Takes the limit on failover times out of `violations` if this computer's trouble could
+    /// explain every outage that has exceeded it, and returns why the run is then inconclusive.
+    fn excuse_failovers(
+        &self,
+        lab: &Lab,
+        violations: &mut Vec<Broken>,
+        world: &dyn Backend,
+    ) -> Option<String> {
+        let is_limit = |it: &Broken| it.invariant == limits::FAILOVER_LIMIT;
+        let place = violations.iter().position(is_limit)?;
+        let misses = limits::misses(lab, &self.outages, world);
+        let excuses = misses.iter().map(|it| trouble::excuse(world, it));
+        let excuse = excuses.collect::<Option<Vec<_>>>()?.pop()?;
+        Some(excuse.added_to(&violations.remove(place).what))
     }
 
     fn verdict_with(&self, doubt: Option<String>) -> (Verdict, Option<String>) {
@@ -257,7 +298,7 @@ impl Played {
         RunReport {
             not_tested,
             lab_errors: world.errors.clone(),
-            overload: world.overload(),
+            overload: Overload::of(world),
             settings: lab_report::report::Settings::of(lab, &self.steps),
             program_failures: applications.map(Applications::failures).unwrap_or_default(),
             program_logs: logged.map(Applications::logs).unwrap_or_default(),

@@ -6,10 +6,13 @@ mod states;
 
 use std::time::Duration;
 
-use base::Timestamp;
-use lab_file::model::{Claim, ClusterState, Expectation, Mode, Timing};
+use base::{GroupId, GroupState, ResourceState, Timestamp};
+use lab_backend::trouble::{self, Miss, Overrun};
+use lab_file::model::{Claim, ClusterState, Expectation, Mode, ResourceClaim, Timing};
+use lab_plan::Plan;
 use lab_session::ClusterUnderTest;
-use lab_session::claims::{self, Checked, Found, Mismatch, Truth};
+use lab_session::claims::{self, Checked, Mismatch, Truth};
+use lab_session::session::groups_of;
 use lab_session::settling::Rest;
 
 use super::caveat::Caveat;
@@ -28,6 +31,9 @@ const REGROUP_POLL: Duration = Duration::from_secs(1);
 /// An expectation that is being checked. It passes once its claim has held for the time of `for`
 /// and, if its mode asks for that, the cluster has settled. It fails if the claim is false at or
 /// after its deadline, or stops holding despite `always`.
+///
+/// If this computer has delayed the lab, a claim that has missed its deadline is watched for some
+/// overtime. It fails all the same, but its [`Miss`] then tells whether it only lacked time.
 #[derive(Debug)]
 pub(super) struct Watch {
     expectation: Expectation,
@@ -36,6 +42,10 @@ pub(super) struct Watch {
     // Whether the claim has ever been false, and has come true since.
     history: History,
     deadline: Deadline,
+    /// The end of the overtime, once that has begun.
+    overtime_until: Option<Timestamp>,
+    /// How much time a failed expectation has lacked.
+    overrun: Overrun,
     next_check: NextCheck,
     // Whether a claim that holds counts at once, or only on the settled cluster.
     evidence: Evidence,
@@ -79,6 +89,12 @@ impl Watch {
             deadline: match is_open {
                 true => Deadline::Recovery(now),
                 false => Deadline::CountedFrom(now),
+            },
+            overtime_until: None,
+            // A delay can make a command fail, but changes a state only by upsetting the cluster.
+            overrun: match probe {
+                Some(_) => Overrun::Unknown,
+                None => Overrun::Hopeless,
             },
             next_check: NextCheck::Decision,
             evidence,
@@ -134,6 +150,20 @@ impl Watch {
     /// Returns the time from which its `within` counts.
     pub(super) fn deadline_began(&self) -> Timestamp {
         self.first_by() - self.expectation.timing.within.unwrap_or_default()
+    }
+
+    /// Describes the failure of the expectation, which was decided at `end`.
+    pub(super) fn miss(&self, end: Timestamp, plan: &Plan) -> Miss {
+        Miss {
+            period: self.allowed_from()..end,
+            overrun: self.overrun,
+            roles: needed_roles(self.claim(), plan),
+        }
+    }
+
+    /// Returns whether the claim holds, and only the cluster has yet to settle.
+    pub(super) fn awaits_settling(&self) -> bool {
+        matches!(self.evidence, Evidence::Provisional(Some(_)))
     }
 
     /// Returns whether the expectation belongs to the rounds of a drill or a swarm.
@@ -233,12 +263,9 @@ impl Watch {
             self.checked.begin_at_first();
         }
         let found = match &mut self.probe {
-            Some(probe) => {
-                let found = probe.result(testbed.target.shell()?)?;
-                found
-                    .and_then(|()| self.check_in_time(testbed.target))
-                    .map_err(Mismatch::False)
-            }
+            Some(probe) => probe
+                .result(testbed.target.shell()?)?
+                .map_err(Mismatch::False),
             None => testbed.check(&self.expectation.claim, &mut self.checked),
         };
         let is_limited = matches!(
@@ -258,14 +285,15 @@ impl Watch {
             return Some(Err(between_polls()));
         }
         if found.is_ok() {
-            // Success counts even after the deadline: had the claim been false at the deadline, the
-            // poll at that time would have failed it.
+            if let Err(why) = self.check_in_time(testbed.target) {
+                return Some(Err(why));
+            }
             if self.note_holding(testbed) {
                 return Some(found);
             }
-            let why = match self.evidence {
-                Evidence::Provisional(Some(_)) => "it holds, but the cluster is still reacting",
-                _ => "it holds, and has to go on holding",
+            let why = match self.awaits_settling() {
+                true => "it holds, but the cluster is still reacting",
+                false => "it holds, and has to go on holding",
             };
             self.log_wait(testbed, &why);
             return None;
@@ -326,7 +354,11 @@ impl Watch {
             other => other,
         };
         let is_broken = has_held && self.expectation.timing.always;
-        let is_over = is_broken || (now >= self.first_by() && !self.is_running());
+        let is_due = now >= self.overtime_until.unwrap_or(self.first_by()) && !self.is_running();
+        if is_due && !has_held && self.takes_overtime(testbed.target) {
+            return None;
+        }
+        let is_over = is_broken || is_due;
         if is_over
             && !is_broken
             && timing.within.is_some()
@@ -378,7 +410,7 @@ impl Watch {
                 .unsettled_until(Rest::Settled)
                 .filter(|_| !stops_waiting);
         }
-        !matches!(self.evidence, Evidence::Provisional(Some(_)))
+        !self.awaits_settling()
     }
 
     fn explain(&self, found: String) -> String {
@@ -399,20 +431,68 @@ impl Watch {
         }
     }
 
-    /// Fails a command that has succeeded only after `within`. The last run starts at the end of
-    /// `within`, and may take up to [`LAST_RUN`].
-    fn check_in_time(&self, target: &dyn ClusterUnderTest) -> Found {
-        let now = target.now();
-        let within = self.expectation.timing.within;
-        let is_late = now > self.first_by() + LAST_RUN + target.lateness();
-        if let Some(within) = within
-            && is_late
-            && !self.holds()
-        {
-            let took = (now.since(self.first_by()) + within).as_secs_f64();
-            return Err(format!("the command succeeded only after {took:.1} s"));
+    /// Returns whether a claim that is false after its `within` is watched for longer.
+    fn takes_overtime(&mut self, target: &dyn ClusterUnderTest) -> bool {
+        let Timing { within, mode, .. } = self.expectation.timing;
+        let Some(world) = target.world().filter(|_| within.is_some()) else {
+            return false;
+        };
+        match trouble::overtime(world, self.allowed_from()..self.first_by()) {
+            Ok(until) => {
+                self.overtime_until = Some(until);
+                return true;
+            }
+            // Even a short delay can hide a passing state.
+            Err(_) if mode == Mode::Once && !self.claim().is_event() => {
+                self.overrun = Overrun::By(Duration::ZERO);
+            }
+            Err(Overrun::Hopeless) => {}
+            Err(overrun) => self.overrun = overrun,
         }
-        Ok(())
+        false
+    }
+
+    /// Refuses a claim that holds now, if it has come true only after its `within`.
+    fn check_in_time(&mut self, target: &dyn ClusterUnderTest) -> Truth {
+        let Some(within) = self.expectation.timing.within.filter(|_| !self.holds()) else {
+            return Ok(());
+        };
+        let now = target.now();
+        let late = now.since(self.first_by());
+        let took = (within + late).as_secs_f64();
+        // The last run of a command starts at the end of `within`.
+        let is_slow_command = self.probe.is_some() && late > LAST_RUN + target.lateness();
+        let overrun = match self.overtime_until {
+            // The poll that ends an overtime may itself be late.
+            Some(until) => now.min(until).since(self.first_by()),
+            None if is_slow_command => late,
+            None if self.has_slept(target) => Duration::ZERO,
+            // Had the claim been false at the deadline, the poll at that time would have failed it.
+            None => return Ok(()),
+        };
+        self.overrun = Overrun::By(overrun);
+        Err(Mismatch::False(match self.probe {
+            Some(_) => format!("the command succeeded only after {took:.1} s"),
+            None => format!("it was true only after {took:.1} s"),
+        }))
+    }
+
+    /// Returns whether a delay of the lab has kept a claim that was false from being checked at its
+    /// deadline.
+    fn has_slept(&self, target: &dyn ClusterUnderTest) -> bool {
+        let since_deadline = self.first_by()..target.now();
+        let world = target.world();
+        self.probe.is_none()
+            && self.history > History::NeverFalse
+            && world.is_some_and(|it| !trouble::delay_in(it, since_deadline).is_zero())
+    }
+
+    /// Returns the time from which a delay of the lab may have held the claim up.
+    fn allowed_from(&self) -> Timestamp {
+        match self.deadline {
+            Deadline::CountedFrom(at) => at,
+            Deadline::Recovery(_) => self.began,
+        }
     }
 
     /// Returns the time by which the claim must begin to hold.
@@ -432,15 +512,30 @@ impl Watch {
             }
             Some(_) if timing.always => None,
             Some(since) => Some(since + timing.held_for.unwrap_or_default()),
-            None => Some(self.first_by()),
+            None => Some(self.overtime_until.unwrap_or(self.first_by())),
         }
     }
 
     fn schedule(&self) -> Schedule {
         Schedule {
-            waits_until: (!self.holds()).then(|| self.first_by()),
+            waits_until: self.decided_at().filter(|_| !self.holds()),
             decided_at: self.decided_at(),
             within: self.expectation.timing.within.unwrap_or_default(),
         }
+    }
+}
+
+/// Returns the roles that must run for a claim to hold.
+fn needed_roles(claim: &Claim, plan: &Plan) -> Vec<GroupId> {
+    match claim {
+        Claim::Group(claim) if claim.is == Some(GroupState::Online) => {
+            groups_of(plan, &claim.groups).unwrap_or_default()
+        }
+        Claim::Resource {
+            group,
+            is: Some(ResourceClaim::State(ResourceState::Online)),
+            ..
+        } => Vec::from_iter(plan.names.group(group)),
+        _ => Vec::new(),
     }
 }

@@ -51,7 +51,9 @@ pub(crate) fn play_at(on: On, fault: &'static str, text: &str, speed: u32) -> Ru
         record_frames: false,
         ..options(&Nodes::new(folder.path(), fault).unwrap())
     };
-    let live = Live::build(plan, text, options).unwrap();
+    let mut live = Live::build(plan, text, options).unwrap();
+    // These tests are about the checks, so the load of other tests must not excuse a failure.
+    lab_backend::Backend::state_mut(&mut live).meter = None;
     play_in(&mut Session::on(lab, live, 1), 1, &mut |_| {})
 }
 
