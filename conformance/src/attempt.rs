@@ -163,7 +163,7 @@ fn attempt(case: &Case, generation: Generation, factory: &dyn Factory) -> Result
     factory.admits(case, generation)?;
     let mut subject = factory.make()?;
     let mut trial = Trial::new(subject.as_mut(), generation);
-    let ended = (case.run)(&mut trial);
+    let ended = (case.run)(&mut trial).map_err(|stop| excused(stop, &trial));
     if trial.shape().is_none() && trial.assertions() > 0 {
         // Ends the timeline now, not at the last change.
         trial.seen();
@@ -219,6 +219,16 @@ fn attempt(case: &Case, generation: Generation, factory: &dyn Factory) -> Result
         violates_invariant: !violations.is_empty(),
         is_void,
     })
+}
+
+/// Makes a failure inconclusive if this computer's trouble could explain it.
+fn excused(stop: Stop, trial: &Trial<'_>) -> Stop {
+    match &stop {
+        Stop::Failed(why) if let Some(excuse) = trial.excuse() => {
+            Stop::Inconclusive(excuse.added_to(why))
+        }
+        _ => stop,
+    }
 }
 
 /// Combines a case's result with that of `Subject::finish`. A case without assertions is

@@ -24,6 +24,7 @@ use crate::timed::Timed;
 use crate::timeline::Timeline;
 use crate::words::Worded;
 use base::{Generation, Notice, ResourceId};
+use lab_backend::trouble::{Excuse, Overrun};
 use std::collections::BTreeMap;
 use std::time::Duration;
 use view::{View, brief};
@@ -60,6 +61,10 @@ pub struct Trial<'a> {
     pub(crate) timeline: Timeline,
     /// The invariant violations that the case has provoked on purpose, and that do not fail it.
     pub(crate) intended: Vec<Violation>,
+    /// The subject's time at the latest fault or action.
+    stepped_at: Duration,
+    /// By how much the latest assertion has missed its time, if it was about one and has failed.
+    overrun: Option<Overrun>,
 }
 
 impl std::fmt::Debug for Trial<'_> {
@@ -90,6 +95,8 @@ impl<'a> Trial<'a> {
             headline: Headline::default(),
             timeline: Timeline::default(),
             intended: Vec::new(),
+            stepped_at: Duration::ZERO,
+            overrun: None,
         }
     }
 
@@ -318,6 +325,13 @@ impl<'a> Trial<'a> {
             self.timeline.look(self.subject.observe());
         }
         self.timeline.step(step, is_fault);
+        self.stepped_at = self.subject.elapsed();
+    }
+
+    /// Returns how this computer's trouble could explain the failure that has just ended the case.
+    pub(crate) fn excuse(&self) -> Option<Excuse> {
+        let overrun = self.overrun.unwrap_or(Overrun::Unknown);
+        self.subject.excuse(self.stepped_at, overrun)
     }
 
     /// Returns the number of events so far, as a mark for later events.
@@ -364,6 +378,7 @@ impl<'a> Trial<'a> {
     /// Asserts like [`Self::check`], for a caller that has offered its own comparison.
     fn assert(&mut self, what: &str, holds: bool) -> Result<(), Stop> {
         self.assertions += 1;
+        self.overrun = None;
         if holds || self.rehearsing {
             return Ok(());
         }
@@ -373,6 +388,12 @@ impl<'a> Trial<'a> {
             seen.at.words(),
             brief(seen)
         )))
+    }
+
+    /// Asserts like [`Self::assert`] that a time is right, which it misses by `overrun` otherwise.
+    fn assert_time(&mut self, what: &str, holds: bool, overrun: Overrun) -> Result<(), Stop> {
+        self.assert(what, holds)
+            .inspect_err(|_| self.overrun = Some(overrun))
     }
 
     /// Returns the owner of a group.

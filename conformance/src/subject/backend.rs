@@ -3,12 +3,14 @@
 //! A *subject* is the cluster under test: simulated, emulated or real.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::time::Duration;
 
 use base::{NodeId, NodeSet, NodeState, QuorumState, ResourceId, ResourceState, Timestamp};
 use lab_backend::checkers::Violation;
 use lab_backend::log::EntryKind;
 use lab_backend::observation::{authority, running_on};
+use lab_backend::trouble::{self, Excuse, Miss, Overrun};
 use lab_backend::{Backend, CORE_GROUP, NodeSnapshot, is_elsewhere};
 use lab_environment::tap::{FrameSeen, Tap};
 use lab_environment::{Check, RunState};
@@ -74,6 +76,11 @@ impl<W: Backend> BackendSubject<W> {
         let found = found.and_then(|(group, name)| names.resource(group, name));
         let id = found.ok_or_else(|| Refusal::Broken(format!("no resource {path}")))?;
         Ok((session, id))
+    }
+
+    /// Converts a time of [`Subject::elapsed`] to that of the current lab.
+    fn lab_time(&self, elapsed: Duration) -> Timestamp {
+        Timestamp::ZERO + elapsed.saturating_sub(self.elapsed)
     }
 
     /// Parses an action in lab file syntax against the current lab.
@@ -234,6 +241,18 @@ impl<W: Backend> Subject for BackendSubject<W> {
     fn lateness(&self) -> Duration {
         let session = self.session.as_ref();
         session.map_or(Duration::ZERO, |it| it.world().info.lateness)
+    }
+
+    fn overtime(&self, allowed: Range<Duration>) -> Result<Duration, Overrun> {
+        let world = self.session.as_ref().ok_or(Overrun::Hopeless)?.world();
+        let allowed = self.lab_time(allowed.start)..self.lab_time(allowed.end);
+        Ok(trouble::overtime(world, allowed)?.since(world.now()))
+    }
+
+    fn excuse(&self, since: Duration, overrun: Overrun) -> Option<Excuse> {
+        let world = self.session.as_ref()?.world();
+        let period = self.lab_time(since)..world.now();
+        trouble::excuse(world, &Miss::new(period, overrun))
     }
 
     fn observe(&mut self) -> &Observation {

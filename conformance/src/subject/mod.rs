@@ -16,10 +16,12 @@ use base::Generation;
 use lab_backend::checkers::Checkers;
 
 pub use lab_backend::checkers::Violation;
+use lab_backend::trouble::{Excuse, Overrun};
 pub use lab_environment::Check;
 pub use lab_session::session::{Of, PlainReply};
 use std::collections::BTreeMap;
 use std::fmt;
+use std::ops::Range;
 use std::time::Duration;
 
 /// A cluster under test: the simulator, a lab of processes or containers, or a real cluster.
@@ -253,6 +255,21 @@ pub trait Subject {
     /// Returns how late, in the subject's time, an event may be observed because of CPU time.
     fn lateness(&self) -> Duration {
         Duration::ZERO
+    }
+
+    /// Returns how much longer to wait for a condition that was allowed the time `allowed` of
+    /// [`Subject::elapsed`], because this computer has delayed the subject.
+    ///
+    /// # Errors
+    /// No time is left; the error says what follows for the failure.
+    fn overtime(&self, _allowed: Range<Duration>) -> Result<Duration, Overrun> {
+        Err(Overrun::Hopeless)
+    }
+
+    /// Returns how this computer's trouble could explain a failure that has just ended the case.
+    /// The failed check began at `since`, in the time of [`Subject::elapsed`].
+    fn excuse(&self, _since: Duration, _overrun: Overrun) -> Option<Excuse> {
+        None
     }
 
     /// Returns the current observation. Events accumulate from the forming of the lab.

@@ -1,8 +1,13 @@
 //! Tests the handling of real-time subjects: timeouts, slower reruns and void attempts.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use lab_backend::Backend;
+use lab_backend::trouble::Trouble;
+
 use super::*;
+use crate::BackendSubject;
 
 /// A real-time subject with a very short timeout per case.
 struct Hurried;
@@ -163,4 +168,44 @@ fn the_kind_of_a_refusal_decides_about_further_attempts_and_not_its_text() {
             (Verdict::Inconclusive, voided)
         );
     }
+}
+
+/// The simulator, on a computer that stands still for this many seconds from the 60th on.
+struct Stalling(u64);
+
+impl Factory for Stalling {
+    fn name(&self) -> &'static str {
+        "stalling"
+    }
+
+    fn make(&self) -> Result<Box<dyn Subject>, Refusal> {
+        let from = base::Timestamp::ZERO + Duration::from_secs(60);
+        let lost = Duration::from_secs(self.0);
+        let mut trouble = Trouble::default();
+        trouble.add_delay(from..from + lost, lost);
+        let trouble = Arc::new(trouble);
+        Ok(Box::new(BackendSubject::new(move |lab, _| {
+            let mut session = sim::open(lab, sim::Options::new(1)).unwrap();
+            session.world_mut().state_mut().meter = Some(Arc::new(trouble.clone()));
+            Ok(session)
+        })))
+    }
+}
+
+#[test]
+fn a_case_that_misses_its_time_is_inconclusive_if_a_delay_could_explain_that() {
+    let case = case(|trial| {
+        trial.form(&crate::Lab::of(3))?;
+        let now = trial.seen().at;
+        trial.run(Duration::from_secs(60).saturating_sub(now));
+        trial.fault("{ node: n1, do: power-off }")?;
+        trial.within(Duration::from_secs(2), "n1 is removed", |seen| {
+            !seen.nodes["n2"].view.contains("n1")
+        })
+    });
+    let row = |seconds| run_case(&case, Generation::V2022, &Stalling(seconds));
+    assert_eq!(row(2).verdict, Verdict::Failed);
+    let excused = row(60);
+    assert_eq!(excused.verdict, Verdict::Inconclusive);
+    assert!(excused.why.unwrap().contains("this computer was too busy"));
 }

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use lab_backend::trouble::Overrun;
+
 use super::Trial;
 use crate::case::Stop;
 use crate::measurement::{Measurement, Weight};
@@ -74,7 +76,8 @@ impl Trial<'_> {
             format!("{least} to {most}"),
             measured,
         );
-        self.assert(&text, fits)
+        let off = time.saturating_sub(upper) + lower.saturating_sub(time);
+        self.assert_time(&text, fits, Overrun::By(off.saturating_sub(late)))
     }
 
     /// Asserts that the interval of something periodic is within a fifth of the `expected` one.
@@ -92,7 +95,8 @@ impl Trial<'_> {
             wanted,
             found,
         );
-        self.assert(&text, holds)
+        let off = is.abs_diff(expected).saturating_sub(expected / 5);
+        self.assert_time(&text, holds, Overrun::By(off))
     }
 
     /// Marks the last comparison as the one that the case's title claims. Reports show that one,

@@ -4,6 +4,8 @@
 
 use std::time::Duration;
 
+use lab_backend::trouble::Overrun;
+
 use super::Trial;
 use crate::case::Stop;
 use crate::measurement::Weight;
@@ -113,7 +115,9 @@ impl Trial<'_> {
             range,
             ((least + most) / 2).words(),
         );
-        self.assert(&format!("{expected}, and {found}"), overlaps)?;
+        let off = least.saturating_sub(latest) + earliest.saturating_sub(most);
+        let text = format!("{expected}, and {found}");
+        self.assert_time(&text, overlaps, Overrun::By(off))?;
         if (earliest <= least && most + doubt <= latest) || self.rehearsing {
             return Ok(());
         }

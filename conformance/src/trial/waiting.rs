@@ -1,6 +1,9 @@
 //! Lets time pass, and asserts that conditions come true or stay true.
 
+use std::ops::Range;
 use std::time::Duration;
+
+use lab_backend::trouble::Overrun;
 
 use super::Trial;
 use super::view::brief;
@@ -76,7 +79,27 @@ impl Trial<'_> {
         };
         self.offer((weight, held), what, expected, measured);
         self.headline.has_just_waited = was_false;
-        self.assert(&claim, held)
+        let asserted = self.assert(&claim, held);
+        asserted.inspect_err(|_| self.overrun = Some(self.overtime(began..began + bound, until)))
+    }
+
+    /// Goes on waiting for a condition that has missed its time, for as long as this computer has
+    /// delayed the subject, and returns how much time it has lacked.
+    fn overtime(
+        &mut self,
+        allowed: Range<Duration>,
+        mut until: impl FnMut(&Observation) -> bool,
+    ) -> Overrun {
+        loop {
+            let left = match self.subject.overtime(allowed.clone()) {
+                Ok(left) => left,
+                Err(overrun) => return overrun,
+            };
+            let end = self.subject.elapsed() + left;
+            if self.run_until(left, &mut until) {
+                return Overrun::By(self.subject.elapsed().min(end).saturating_sub(allowed.end));
+            }
+        }
     }
 
     /// Asserts that something stays true for all of this time.
