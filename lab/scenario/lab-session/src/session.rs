@@ -219,6 +219,11 @@ impl Session {
         self.marker.note_start(&mut self.world);
     }
 
+    /// Returns the nodes whose cluster service was asked to stop and has not started since.
+    pub fn stopped_nodes(&mut self) -> NodeSet {
+        self.settling.stopped(&self.world)
+    }
+
     /// Returns the nodes that an administrator has started with ForceQuorum.
     pub fn forced_nodes(&self) -> NodeSet {
         self.administrator.forced

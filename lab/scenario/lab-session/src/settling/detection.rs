@@ -17,7 +17,7 @@ use lab_environment::{Fault, FaultId, MachineFault};
 use top::rcm::ResourceParameters;
 use top::rcm::model::ResourceSettings;
 
-use super::{QUIET, SETTLING_MAX};
+use super::{QUIET, SETTLING_MAX, postponed};
 
 /// The evidence that a fault was detected before its detection time has passed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,7 +40,15 @@ struct Undetected {
     /// fault even after it has healed.
     fault: Option<FaultId>,
     sign: Sign,
+    /// The start and the end of its detection time.
+    since: Timestamp,
     until: Timestamp,
+}
+
+impl Undetected {
+    fn ends_at(&self, world: &dyn Backend) -> Timestamp {
+        postponed(self.since..self.until, world)
+    }
 }
 
 /// A lasting fault: a fault of a resource that restarting the resource does not end.
@@ -79,9 +87,14 @@ impl Detection {
     pub(super) fn read(&mut self, entry: &Entry, world: &dyn Backend) {
         let mut add = |fault, (sign, time): (Sign, Duration)| {
             let until = entry.at + time + world.info.lateness;
-            let new = Undetected { fault, sign, until };
+            let new = Undetected {
+                fault,
+                sign,
+                since: entry.at,
+                until,
+            };
             // Skip duplicates: a partition logs a fault for every pair of machines.
-            if until > world.now() && !self.undetected.contains(&new) {
+            if new.ends_at(world) > world.now() && !self.undetected.contains(&new) {
                 self.undetected.push(new);
             }
         };
@@ -169,6 +182,7 @@ impl Detection {
             list.push(Undetected {
                 fault: Some(lasting.fault),
                 sign: lasting.sign,
+                since: at,
                 until: at + lasting.time,
             });
         }
@@ -180,9 +194,9 @@ impl Detection {
 }
 
 fn earliest(all: &mut Vec<Undetected>, world: &dyn Backend) -> Option<Timestamp> {
-    all.retain(|it| it.until > world.now());
+    all.retain(|it| it.ends_at(world) > world.now());
     let open = all.iter().filter(|it| !it.sign.shows(world));
-    open.map(|it| it.until).min()
+    open.map(|it| it.ends_at(world)).min()
 }
 
 impl Sign {

@@ -12,14 +12,19 @@ mod formation;
 pub mod loss;
 mod returns;
 
+use std::collections::BTreeMap;
+use std::ops::Range;
 use std::time::Duration;
 
-use base::{InterfaceState, NodeSet, NodeStanding, NodeState, Notice, ResourceState, Timestamp};
+use base::{
+    InterfaceState, NodeId, NodeSet, NodeStanding, NodeState, Notice, ResourceState, Timestamp,
+};
 use lab_backend::backend::Backend;
 use lab_backend::checkers::is_active;
 use lab_backend::log::{Entry, EntryKind, WorldEvent};
 use lab_backend::observation::Observer;
-use lab_environment::RunState;
+use lab_backend::trouble;
+use lab_environment::{Fault, FaultId, MachineFault, RunState};
 use lab_file::model::VirtualDiskState;
 
 use decisions::Decisions;
@@ -67,6 +72,12 @@ pub(crate) struct Settling {
     /// The time of the latest fault, repair or action.
     disturbed_at: Option<Timestamp>,
     repaired_at: Option<Timestamp>,
+    /// The nodes that were members when a later fault or action began. If one leaves, that is not
+    /// for the repair to undo.
+    were_members: NodeSet,
+    /// The nodes that a fault has killed and that have not joined since, with that fault. The
+    /// repair of another fault does not bring them back.
+    killed: BTreeMap<NodeId, FaultId>,
     follows_repair: bool,
     /// The end of the latest activity, or of a wait that a node has announced.
     active_until: Timestamp,
@@ -99,15 +110,17 @@ impl Settling {
             return None;
         }
         let undetected = self.detection.until(world);
+        let quiet_from = self.active_until - (QUIET + world.info.lateness);
+        let active_until = postponed(quiet_from..self.active_until, world);
         // A reaction can leave a failure behind, such as a guest that is off under an online
         // resource.
         let is_undetected = undetected.is_some()
             || world.outside.products().has_waiting_guest()
-            || self.failures.is_any_pending(world, self.active_until);
+            || self.failures.is_any_pending(world, active_until);
         let timers = [
             undetected,
             self.detection.recurs_until(world),
-            Some(self.active_until),
+            Some(active_until),
             self.joins_by(world),
             self.formation.until(world),
             self.reconnects_by(world),
@@ -129,12 +142,19 @@ impl Settling {
         })
     }
 
-    /// Forgets a repair whose reaction has ended, so that the nodes that the next fault or action
-    /// takes away are not awaited for it.
+    /// Keeps the nodes that the next fault or action takes away from being awaited for an earlier
+    /// repair.
     pub(crate) fn before_disturbance(&mut self, world: &dyn Backend) {
         if self.reaction(world).is_none() {
             self.repaired_at = None;
         }
+        self.were_members = self.were_members.union(members(world));
+    }
+
+    /// Returns the nodes whose cluster service was asked to stop and has not started since.
+    pub(crate) fn stopped(&mut self, world: &dyn Backend) -> NodeSet {
+        self.read_log(world);
+        self.stopped
     }
 
     /// Notes a repair that has no entry in the log, such as a network that is brought up.
@@ -149,7 +169,25 @@ impl Settling {
             self.detection.read(entry, world);
             self.decisions.read(entry);
             self.formation.read(entry);
+            self.follow_killed(entry);
             self.read_entry(entry, world);
+        }
+    }
+
+    fn follow_killed(&mut self, entry: &Entry) {
+        match entry.what {
+            EntryKind::World(WorldEvent::Fault(
+                id,
+                Fault::Machine(node, MachineFault::KillService | MachineFault::Crash),
+            )) => {
+                self.killed.insert(node, id);
+            }
+            EntryKind::World(WorldEvent::Healed(id)) => self.killed.retain(|_, it| *it != id),
+            EntryKind::World(WorldEvent::PowerOff(node) | WorldEvent::StopAsked(node))
+            | EntryKind::Notice(node, Notice::Joined { .. }) => {
+                self.killed.remove(&node);
+            }
+            _ => {}
         }
     }
 
@@ -186,6 +224,7 @@ impl Settling {
     fn repair(&mut self, at: Timestamp, world: &dyn Backend) {
         (self.disturbed_at, self.repaired_at) = (Some(at), Some(at));
         self.follows_repair = true;
+        self.were_members = NodeSet::default();
         self.extend(at + detection::heartbeat(world) * 2, world);
     }
 
@@ -210,19 +249,35 @@ impl Settling {
         let repaired_at = self.repaired_at?;
         let machines = world.machines.iter();
         let observer = Observer::of(world);
+        let members = members(world);
         let absent = machines.filter(|it| {
-            let is_member = world.snapshot(it.id).is_some_and(is_active);
+            let reaches = |member: NodeId| world.networks.exchange(it.id.into(), member.into());
             let is_kept_out = observer.node(it.id).is_kept_out();
             it.powered
                 && !it.frozen
                 && !it.evicted
                 && !self.stopped.contains(it.id)
-                && !is_member
+                && !members.contains(it.id)
+                && !self.were_members.contains(it.id)
+                && !self.killed.contains_key(&it.id)
                 && !is_kept_out
+                // Another fault may still keep it from the cluster.
+                && (members.is_empty() || members.iter().any(reaches))
         });
         let start = absent.map(|it| it.service_restart).max()?;
         Some(repaired_at + world.plan.times.boot + start + JOIN_TIME)
     }
+}
+
+/// Returns the nodes that are active members of a cluster.
+fn members(world: &dyn Backend) -> NodeSet {
+    world.those(|it| world.snapshot(it.id).is_some_and(is_active))
+}
+
+/// Returns when a wait for the cluster ends. The time that this computer has taken from the lab
+/// does not count, or a cluster that has had no chance to react would seem to have settled.
+fn postponed(wait: Range<Timestamp>, world: &dyn Backend) -> Timestamp {
+    wait.end + trouble::delay_in(world, wait.start..world.now())
 }
 
 /// Returns whether a member is in a regroup, or arbitrates for the witness.
