@@ -33,6 +33,7 @@ mod state_dump;
 mod steps;
 mod story;
 mod summary;
+mod trouble;
 mod types;
 mod unknowable;
 mod verdicts;
