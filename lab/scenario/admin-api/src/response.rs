@@ -111,6 +111,12 @@ api! {
         pub detail: Option<String>,
         /// Milliseconds until it was decided.
         pub took_ms: f64,
+        /// Milliseconds until it came true; absent unless it has passed.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub true_after_ms: Option<f64>,
+        /// Whether it was true, and then had to wait for the cluster to settle.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        pub awaited_settling: bool,
     }
 
     /// The reason why a request was not carried out, or has failed.

@@ -2,9 +2,11 @@
 
 use admin_api::{ExpectationResult, Outcome, Response};
 use base::Timestamp;
+use lab_backend::backend::Backend;
 use lab_backend::millis::Millis;
+use lab_backend::trouble;
 use lab_file::model::{Claim, Expectation};
-use lab_session::claims::Emulated;
+use lab_session::claims::{Emulated, Mismatch, Truth};
 use lab_session::session::Session;
 
 use super::caveat::{Caveat, NEVER_SETTLES};
@@ -15,9 +17,15 @@ use super::watch::Watch;
 /// Expectations that are checked concurrently.
 #[derive(Debug)]
 pub struct Expecting {
-    began: Timestamp,
-    /// The result of each expectation, with the `Watch` that checks it until it is decided.
-    all: Vec<(ExpectationResult, Option<Watch>)>,
+    all: Vec<Expected>,
+}
+
+/// One expectation.
+#[derive(Debug)]
+struct Expected {
+    result: ExpectationResult,
+    /// Checks it until it is decided.
+    watch: Option<Watch>,
 }
 
 impl Expecting {
@@ -26,38 +34,22 @@ impl Expecting {
     /// # Errors
     /// The text is invalid; the message is ready to print.
     pub fn begin(session: &Session, text: &str) -> Result<Self, String> {
-        let began = session.world().now();
         let all = session.parse_expectations(text)?.into_iter();
-        let all = all.map(|it| begin(it, began)).collect();
-        Ok(Self { began, all })
+        let all = all.map(|it| Expected::begin(it, session.world())).collect();
+        Ok(Self { all })
     }
 
     /// Returns when the expectations have to be polled even if nothing changes.
     #[must_use]
     pub fn deadline(&self) -> Option<Timestamp> {
-        let watches = self.all.iter().filter_map(|(_, watch)| watch.as_ref());
+        let watches = self.all.iter().filter_map(|it| it.watch.as_ref());
         watches.filter_map(Watch::deadline).min()
     }
 
     /// Checks the undecided expectations; returns the verdict once all are decided.
     pub fn poll(&mut self, session: &mut Session) -> Option<Response> {
-        let took = Millis::from(session.world().now().since(self.began));
-        let mut target = Emulated(session);
-        let mut testbed = Testbed::new(&mut target);
-        for (result, watch) in &mut self.all {
-            if let Some(open) = watch
-                && let Some(found) = open.poll(&mut testbed)
-            {
-                let is_undecided = open.caveat == Some(Caveat::HeavyLoss);
-                (result.verdict, result.detail) = match found {
-                    _ if is_undecided => (Outcome::Inconclusive, Some(NEVER_SETTLES.to_owned())),
-                    Ok(()) => (Outcome::Passed, None),
-                    Err(why) => (Outcome::Failed, Some(why.to_string())),
-                };
-                (result.took_ms, *watch) = (took.0, None);
-            }
-        }
-        let is_over = self.all.iter().all(|(_, watch)| watch.is_none());
+        self.all.iter_mut().for_each(|it| it.poll(session));
+        let is_over = self.all.iter().all(|it| it.watch.is_none());
         is_over.then(|| self.verdict(session))
     }
 
@@ -70,13 +62,15 @@ impl Expecting {
         let violations: Vec<String> = violations
             .map(|it| format!("{}: {}", it.checker, it.what))
             .collect();
-        let mut expectations: Vec<_> = self.all.iter().map(|(it, _)| it.clone()).collect();
+        let mut expectations: Vec<_> = self.all.iter().map(|it| it.result.clone()).collect();
         if let Some(why) = session.world().malfunction() {
             for result in expectations
                 .iter_mut()
                 .filter(|it| it.verdict == Outcome::Passed)
             {
-                (result.verdict, result.detail) = (Outcome::Inconclusive, Some(why.clone()));
+                result.verdict = Outcome::Inconclusive;
+                result.detail = Some(why.clone());
+                result.true_after_ms = None;
             }
         }
         let any = |verdict| expectations.iter().any(|it| it.verdict == verdict);
@@ -93,13 +87,63 @@ impl Expecting {
     }
 }
 
-fn begin(expectation: Expectation, now: Timestamp) -> (ExpectationResult, Option<Watch>) {
-    let is_workload = matches!(expectation.claim, Claim::Workload { .. });
-    let result = ExpectationResult {
-        text: expectation.text.clone(),
-        verdict: Outcome::Inconclusive,
-        detail: is_workload.then(|| "`looksalive run` runs workloads; `up` does not".to_owned()),
-        took_ms: 0.0,
-    };
-    (result, (!is_workload).then(|| Watch::new(expectation, now)))
+impl Expected {
+    fn begin(expectation: Expectation, world: &(dyn Backend + 'static)) -> Self {
+        let obstacle = match expectation.claim {
+            Claim::Workload { .. } => {
+                Some("`looksalive run` runs workloads; `up` does not".to_owned())
+            }
+            Claim::Exec { .. } => world.can_run_commands().err().map(|it| it.to_string()),
+            _ => None,
+        };
+        let text = expectation.text.clone();
+        Self {
+            watch: obstacle
+                .is_none()
+                .then(|| Watch::new(expectation, world.now())),
+            result: ExpectationResult {
+                text,
+                verdict: Outcome::Inconclusive,
+                detail: obstacle,
+                took_ms: 0.0,
+                true_after_ms: None,
+                awaited_settling: false,
+            },
+        }
+    }
+
+    fn poll(&mut self, session: &mut Session) {
+        let Some(watch) = &mut self.watch else {
+            return;
+        };
+        let awaited_settling = watch.awaits_settling();
+        let Some(found) = watch.poll(&mut Testbed::new(&mut Emulated(session))) else {
+            return;
+        };
+        let since_start = |at: Timestamp| Millis::from(at.since(watch.began())).0;
+        let result = &mut self.result;
+        result.took_ms = since_start(session.world().now());
+        (result.verdict, result.detail) = outcome(watch, found, session.world());
+        if result.verdict == Outcome::Passed {
+            result.true_after_ms = watch.holds_since().map(since_start);
+            result.awaited_settling = awaited_settling;
+        }
+        self.watch = None;
+    }
+}
+
+/// Returns the outcome of a watch that has just ended, with its reason, as a scenario has it.
+fn outcome(watch: &Watch, found: Truth, world: &dyn Backend) -> (Outcome, Option<String>) {
+    let inconclusive = |why| (Outcome::Inconclusive, Some(why));
+    match found {
+        _ if watch.caveat == Some(Caveat::HeavyLoss) => inconclusive(NEVER_SETTLES.to_owned()),
+        Ok(()) => (Outcome::Passed, None),
+        Err(Mismatch::Unknown(why)) => inconclusive(why),
+        Err(Mismatch::False(why)) => {
+            match trouble::excuse(world, &watch.miss(world.now(), &world.plan)) {
+                Some(excuse) => inconclusive(excuse.added_to(&why)),
+                None => (Outcome::Failed, Some(why)),
+            }
+        }
+    }
 }
