@@ -3,6 +3,7 @@
 
 #[cfg(not(target_family = "wasm"))]
 pub mod access;
+pub mod readiness;
 pub mod regroup;
 mod server;
 pub mod status;

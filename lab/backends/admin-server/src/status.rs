@@ -231,7 +231,7 @@ fn disks(world: &dyn Backend, seen: &Observation) -> Vec<DiskStatus> {
     world.plan.disks.iter().map(disk).collect()
 }
 
-fn faults(world: &dyn Backend) -> Vec<String> {
+pub(crate) fn faults(world: &dyn Backend) -> Vec<String> {
     let text = |(_, entry)| lab_backend::words::event(entry, &world.plan.names).text;
     world.log.active_faults().into_iter().map(text).collect()
 }

@@ -78,6 +78,11 @@ api! {
         Processes,
         /// What `up --wait` would still wait for. Answered by `readiness`, on `local` and `docker`.
         Readiness,
+        /// What `heal --wait` would still wait for. Answered by `readiness`.
+        Recovery {
+            /// The only node that must be up; absent for all that no administrator has stopped.
+            node: Option<String>,
+        },
         /// The lab's timeline. Answered by one `event` for each entry.
         Events {
             /// Keep the connection open and send new entries.

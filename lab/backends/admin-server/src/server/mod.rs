@@ -5,6 +5,8 @@ mod forgetting;
 mod logs;
 mod maintenance;
 mod pending;
+#[cfg(test)]
+mod tests;
 mod watch;
 mod windows;
 
@@ -19,7 +21,7 @@ use lab_session::recovery::{self, Recovery};
 use tracing::Span;
 
 use crate::regroup::{REGROUP_MAX, should_wait_for_regroup};
-use crate::status;
+use crate::{readiness, status};
 use pending::{Failure, Pending};
 use watch::Watch;
 
@@ -202,6 +204,7 @@ impl Server {
             Request::Fault { .. }
             | Request::Heal
             | Request::HealNode { .. }
+            | Request::Recovery { .. }
             | Request::Events { .. }
                 if self.ticket.is_some() =>
             {
@@ -272,6 +275,11 @@ impl Server {
             },
             Request::Readiness => {
                 Response::refused("a simulated lab has no `readiness`; use `expect`")
+            }
+            Request::Recovery { node } => {
+                let spared = readiness::spared(session, node.as_deref())?;
+                let pending = readiness::pending(session, spared);
+                readiness::after_heal(session, pending)
             }
             Request::Processes => Response::Processes {
                 processes: Vec::new(),
