@@ -1,5 +1,8 @@
 //! Sends the requests of commands to a running lab.
 
+use std::thread;
+use std::time::{Duration, Instant};
+
 use admin_api::{Request, Response, Status};
 use admin_server::access::Folder;
 use admin_server::access::client::{self, NotFound};
@@ -7,6 +10,9 @@ use anyhow::{Context, bail};
 
 use crate::terminal::exit::Exit;
 use crate::terminal::output;
+
+/// The interval at which a lab is asked whether it is ready.
+const READINESS_POLL: Duration = Duration::from_millis(200);
 
 /// Finds the named lab, or the only lab that is up; prints why if there is none.
 pub(crate) fn find(name: Option<&str>) -> Result<Folder, Exit> {
@@ -74,11 +80,22 @@ pub(crate) fn status(folder: &Folder) -> anyhow::Result<Status> {
     }
 }
 
-/// Describes the nodes, machines and roles of a running lab that are not ready.
-#[cfg(live)]
-pub(crate) fn readiness(folder: &Folder) -> anyhow::Result<Vec<String>> {
-    match ask(folder, &Request::Readiness)? {
-        Response::Readiness { pending } => Ok(pending),
-        other => bail!("unexpected response from the lab: {other:?}"),
+/// Repeats a request for what is not ready, until nothing is left or the time is over. Returns the
+/// last answer.
+pub(crate) fn await_readiness(
+    folder: &Folder,
+    request: &Request,
+    timeout: Duration,
+) -> anyhow::Result<Vec<String>> {
+    let began = Instant::now();
+    loop {
+        match ask(folder, request)? {
+            Response::Readiness { pending } if pending.is_empty() || began.elapsed() >= timeout => {
+                return Ok(pending);
+            }
+            Response::Readiness { .. } => thread::sleep(READINESS_POLL),
+            Response::Refused { refusal } => bail!("{refusal}"),
+            other => bail!("unexpected response from the lab: {other:?}"),
+        }
     }
 }

@@ -12,8 +12,8 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use admin_api::{Request, Response, Status};
-use admin_server::Server;
-use base::Timestamp;
+use admin_server::{Server, readiness};
+use base::{NodeSet, Timestamp};
 use lab_backend::Backend;
 use lab_file::model::Lab;
 use lab_session::Session;
@@ -126,7 +126,10 @@ impl Daemon {
             let damage = (!self.warned.is_empty()).then_some(damage);
             return Err(match damage.or_else(|| capacity.lacks()) {
                 Some(why) => NotStarted::NoQuorum(why),
-                None => NotStarted::LateQuorum(startup::not_ready(&self.session, Roles::None)),
+                None => {
+                    let lines = startup::not_ready(&self.session, Roles::None, NodeSet::default());
+                    NotStarted::LateQuorum(lines)
+                }
             });
         }
         if has_members && !is_quorate(&self.session) {
@@ -136,7 +139,7 @@ impl Daemon {
         if self.session.world().keeping.is_resumed {
             let until = self.now() + READ_MAX * self.session.world().clock_speed();
             self.wait(until, &capacity, |it| {
-                startup::late_nodes(it, &it.observe()).is_empty()
+                startup::late_nodes(it, &it.observe(), NodeSet::default()).is_empty()
             });
         }
         tracing::info!("the lab has quorum");
@@ -152,7 +155,7 @@ impl Daemon {
         if !self.wait(until, &capacity, |it| {
             has_failed(it) || readiness.is_ready(it)
         }) {
-            let mut lines = startup::not_ready(&self.session, roles);
+            let mut lines = startup::not_ready(&self.session, roles, NodeSet::default());
             lines.extend(capacity.lacks());
             return Err(NotStarted::NotReady(lines));
         }
@@ -192,8 +195,15 @@ impl Daemon {
                     processes: self.processes.list(live.folder()),
                 }),
                 Request::Readiness => call.respond(Response::Readiness {
-                    pending: self.readiness.pending(session),
+                    pending: self.readiness.pending(session, NodeSet::default()),
                 }),
+                Request::Recovery { ref node } => {
+                    let response = readiness::spared(session, node.as_deref()).map(|spared| {
+                        let pending = self.readiness.pending(session, spared);
+                        readiness::after_heal(session, pending)
+                    });
+                    call.respond(response.unwrap_or_else(Response::refused));
+                }
                 Request::Recording { since } => call.respond(Response::Recording {
                     recording: self.recorder.recording(session, since),
                 }),

@@ -4,13 +4,14 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use base::{GroupId, GroupState, NodeState, ResourceId, ResourceState, Timestamp};
+use admin_server::readiness;
+use base::{GroupId, GroupState, NodeSet, ResourceId, ResourceState, Timestamp};
 use bottom::txlog::FileName;
 use lab_backend::Backend;
 use lab_backend::observation::Observation;
 use lab_file::model::{ColdStart, Priority};
 use lab_session::Session;
-use top::rcm::model::{self, GroupSettings, ResourceSettings};
+use top::rcm::model::ResourceSettings;
 use top::restype::Runner;
 
 use crate::Live;
@@ -73,6 +74,8 @@ pub(super) enum Roles {
 /// root does not see the processes in containers.
 pub(super) struct Readiness {
     roles: Roles,
+    /// The nodes that need not be up.
+    spared: NodeSet,
     ready_since: Option<Timestamp>,
     asked_at: Timestamp,
 }
@@ -81,6 +84,7 @@ impl Readiness {
     pub(super) fn new(roles: Roles) -> Self {
         Self {
             roles,
+            spared: NodeSet::default(),
             ready_since: None,
             asked_at: Timestamp::default(),
         }
@@ -90,7 +94,7 @@ impl Readiness {
         let lab = session.world();
         let seen = session.observe();
         if lab.boots.unhealthy(&lab.plan).next().is_some()
-            || !late_nodes(session, &seen).is_empty()
+            || !late_nodes(session, &seen, self.spared).is_empty()
             || !late_groups(session, &seen, self.roles).is_empty()
         {
             self.ready_since = None;
@@ -107,7 +111,8 @@ impl Readiness {
     }
 
     /// Answers a client that keeps asking what is not ready.
-    pub(super) fn pending(&mut self, session: &Session<Live>) -> Vec<String> {
+    pub(super) fn pending(&mut self, session: &Session<Live>, spared: NodeSet) -> Vec<String> {
+        self.spared = spared;
         let lab = session.world();
         let unwatched = lab
             .now()
@@ -117,7 +122,7 @@ impl Readiness {
         }
         match self.is_ready(session) {
             true => Vec::new(),
-            false => not_ready(session, self.roles),
+            false => not_ready(session, self.roles, spared),
         }
     }
 }
@@ -134,10 +139,10 @@ pub(super) fn failed_commands(lab: &Live) -> Vec<String> {
 }
 
 /// Describes the nodes and roles that are not ready, with their log messages.
-pub(super) fn not_ready(session: &Session<Live>, roles: Roles) -> Vec<String> {
+pub(super) fn not_ready(session: &Session<Live>, roles: Roles, spared: NodeSet) -> Vec<String> {
     let lab = session.world();
     let seen = session.observe();
-    let nodes = late_nodes(session, &seen).into_iter();
+    let nodes = late_nodes(session, &seen, spared).into_iter();
     let nodes = nodes.flat_map(|name| {
         let line = format!("node {name} is not up: {}", why_not_up(lab, &name));
         [line].into_iter().chain(log_tail(lab, &name))
@@ -216,23 +221,22 @@ pub(super) fn has_no_database(session: &Session<Live>) -> bool {
         && nodes().all(|it| lab.keeping.is_damaged(it, lab) || is_evicted(it))
 }
 
-/// Returns the nodes that are not up, and can still come.
-pub(super) fn late_nodes(session: &Session<Live>, seen: &Observation) -> Vec<String> {
+/// Returns the nodes that are not up, can still come, and are not `spared`.
+pub(super) fn late_nodes(
+    session: &Session<Live>,
+    seen: &Observation,
+    spared: NodeSet,
+) -> Vec<String> {
     let lab = session.world();
-    let late = lab.plan.members.iter().filter(|it| {
-        let seen = seen.nodes.get(&it.id).filter(|it| it.quorate);
-        let is_up = seen.is_some_and(|it| matches!(it.state, NodeState::Up | NodeState::Paused));
-        !is_up
-            && !lab.keeping.is_damaged(it.id, lab)
-            && lab.machine(it.id).is_some_and(|it| !it.evicted)
-    });
-    late.map(|it| it.machine.name.clone()).collect()
+    let late = readiness::late_nodes(lab, seen).difference(spared).iter();
+    let late = late.filter(|it| !lab.keeping.is_damaged(*it, lab));
+    late.map(|it| lab.plan.names.of_node(it)).collect()
 }
 
 fn late_groups(session: &Session<Live>, seen: &Observation, roles: Roles) -> Vec<GroupId> {
     match roles {
         Roles::None => return Vec::new(),
-        Roles::Stored => return late_stored_groups(session.world(), seen),
+        Roles::Stored => return readiness::late_roles(session.world(), seen),
         Roles::OfLabFile => {}
     }
     let names = &session.world().plan.names;
@@ -249,24 +253,6 @@ fn late_groups(session: &Session<Live>, seen: &Observation, roles: Roles) -> Vec
         .chain(has_members.then_some(lab_backend::CORE_GROUP))
         .filter(is_late)
         .collect()
-}
-
-/// Returns the groups with a resource that is not online, although the cluster database says that
-/// it starts with the cluster.
-fn late_stored_groups(lab: &Live, seen: &Observation) -> Vec<GroupId> {
-    let is_late = |id: &ResourceId, group: &GroupSettings| {
-        let stored = lab.plan.model.resources.get(id);
-        let state = seen.resources.get(id).and_then(|it| it.state());
-        let starts = stored.and_then(|it| it.persistent_state);
-        starts.unwrap_or(group.persistent_state) && state != Some(ResourceState::Online)
-    };
-    let late = lab.plan.model.groups.iter().filter(|(_, group)| {
-        !lab.plan.members.is_empty()
-            && group.priority != model::Priority::NoAutoStart
-            && group.cold_start != model::ColdStart::DoNotStart
-            && group.resources.iter().any(|it| is_late(it, group))
-    });
-    late.map(|(id, _)| *id).collect()
 }
 
 fn describe(lab: &Live, seen: &Observation, group: GroupId) -> Vec<String> {

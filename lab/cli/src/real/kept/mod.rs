@@ -203,20 +203,15 @@ impl Starting {
     }
 
     fn wait_until_ready(&self, lab: &Found) -> anyhow::Result<()> {
-        let until = Instant::now() + self.timeout;
-        loop {
-            let pending = requests::readiness(&lab.folder)?;
-            if pending.is_empty() {
-                return Ok(());
-            }
-            anyhow::ensure!(
-                Instant::now() < until,
-                "{} is running, but was not ready within --timeout:\n{}",
-                lab.name,
-                pending.join("\n")
-            );
-            std::thread::sleep(Duration::from_millis(200));
-        }
+        let request = admin_api::Request::Readiness;
+        let pending = requests::await_readiness(&lab.folder, &request, self.timeout)?;
+        anyhow::ensure!(
+            pending.is_empty(),
+            "{} is running, but was not ready within --timeout:\n{}",
+            lab.name,
+            pending.join("\n")
+        );
+        Ok(())
     }
 
     fn report_running(&self, lab: &Found) -> anyhow::Result<Exit> {
