@@ -37,28 +37,4 @@ fn added_below(parent: Command, prefix: &str) -> Command {
 }
 
 #[cfg(all(test, live))]
-mod tests {
-    use clap::CommandFactory;
-
-    use super::*;
-
-    #[test]
-    fn every_command_has_an_example_and_every_example_parses() {
-        let program = added_to(crate::Arguments::command());
-        let mut left = Vec::from_iter(program.get_subcommands());
-        while let Some(command) = left.pop() {
-            if !command.is_hide_set() {
-                let end = command.get_after_help().map(ToString::to_string);
-                assert!(end.is_some_and(|it| it.contains("Examples:")), "{command}");
-                left.extend(command.get_subcommands());
-            }
-        }
-        for line in EXAMPLES.lines() {
-            let mut parts = line.split_terminator('\'');
-            let words = parts.next().unwrap().split_whitespace().chain(parts);
-            let argv = ["looksalive"].into_iter().chain(words).map(Into::into);
-            crate::arguments::spellings::parse(crate::Arguments::command, argv.collect())
-                .expect(line);
-        }
-    }
-}
+mod tests;

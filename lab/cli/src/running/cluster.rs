@@ -1,7 +1,7 @@
 //! `looksalive cluster`: the administrator's client of a running lab.
 
 mod commands;
-mod request;
+pub(crate) mod request;
 
 use std::collections::BTreeMap;
 

@@ -3,7 +3,7 @@
 //! The fault is written as in a lab file. A standalone service gets it through its control socket.
 
 use std::path::PathBuf;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use admin_api::Request;
 
@@ -20,7 +20,7 @@ use crate::terminal::output;
     "Faults of a lab are those of lab files (docs/lab-file.md), for example:\n  \
      {{node: n1, do: power-off, for: 30s}}\n  \
      {{node: owner-of(app), do: freeze}}\n  \
-     {{partition: [[n1], [n2, n3]]}}\n  \
+     {{partition: {{between: [n1, [n2, n3]]}}}}\n  \
      {{resource: app/prog, do: fail}}{}",
     control::help()
 ))]
@@ -52,6 +52,14 @@ pub(crate) struct Heal {
     /// Only end the faults of this node's machine, for example to power it on
     #[arg(long, conflicts_with = "control")]
     node: Option<String>,
+    /// Return when the nodes and roles are back and the cluster has settled; with --node, other
+    /// nodes need not be up. What an administrator has stopped or taken offline stays so
+    #[arg(long, conflicts_with = "control")]
+    wait: bool,
+    /// Exit with 3 if they are not back after this time
+    #[arg(long, value_name = "TIME", requires = "wait")]
+    #[arg(default_value = "5m", value_parser = crate::arguments::units::duration)]
+    timeout: Duration,
 }
 
 /// The keys of a fault's target that may stand before its name.
@@ -69,7 +77,7 @@ const KINDS: [&str; 9] = [
 
 impl Fault {
     /// Returns the lab and the fault as YAML; `None` if the words have no known form.
-    fn parse(&self) -> Option<(Option<&str>, String)> {
+    pub(crate) fn parse(&self) -> Option<(Option<&str>, String)> {
         let words = Vec::from_iter(self.words.iter().map(String::as_str));
         let is_word = |it: &str| it.chars().all(|it| it.is_ascii_alphabetic() || it == '-');
         let yaml = |kind: &str, name: &str, action: &str| {
@@ -135,19 +143,36 @@ impl Heal {
             .map_or("ended all faults".to_owned(), |it| {
                 format!("ended the faults of {it}")
             });
-        match self.control {
-            Some(control) => send(
-                &control,
-                &[("heal".to_owned(), vec!["all".to_owned()])],
-                &done,
-            ),
-            None => {
-                let request = self
-                    .node
-                    .map_or(Request::Heal, |node| Request::HealNode { node });
-                requests::send_request(self.lab.as_deref(), &request, &done)
-            }
+        if let Some(control) = &self.control {
+            let words = [("heal".to_owned(), vec!["all".to_owned()])];
+            return send(control, &words, &done);
         }
+        let node = self.node.clone();
+        let request = node.map_or(Request::Heal, |node| Request::HealNode { node });
+        match requests::send_request(self.lab.as_deref(), &request, &done)? {
+            Exit::Good if self.wait => self.await_recovery(),
+            exit => Ok(exit),
+        }
+    }
+
+    fn await_recovery(self) -> anyhow::Result<Exit> {
+        let began = Instant::now();
+        let folder = match requests::find(self.lab.as_deref()) {
+            Ok(folder) => folder,
+            Err(exit) => return Ok(exit),
+        };
+        let request = Request::Recovery { node: self.node };
+        let pending = requests::await_readiness(&folder, &request, self.timeout)?;
+        anyhow::ensure!(
+            pending.is_empty(),
+            "the lab has not recovered within {}; allow more time with --timeout, or repair \
+             this:\n{}",
+            lab_file::span_text(self.timeout),
+            pending.join("\n")
+        );
+        let seconds = began.elapsed().as_secs_f64();
+        output::error(&format!("the lab has recovered after {seconds:.1} s"));
+        Ok(Exit::Good)
     }
 }
 

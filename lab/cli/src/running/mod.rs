@@ -1,11 +1,11 @@
 //! The commands for running labs of any backend. They work on any system, with the feature `suite`.
 
-mod cluster;
+pub(crate) mod cluster;
 pub(crate) mod down;
 mod events;
 mod expect;
-mod fault;
 pub(crate) mod last_report;
+pub(crate) mod fault;
 pub(crate) mod live;
 pub(crate) mod machine_table;
 pub(crate) mod owner;

@@ -2,5 +2,6 @@
 //! in `machines`.
 
 mod damages;
+mod help;
 mod local;
 mod target;

@@ -188,7 +188,7 @@ pub(super) enum Action {
         /// The role, or the resource as ROLE/RESOURCE
         #[arg(value_name = "NAME")]
         what: String,
-        /// The resource's definition, as in a lab file: '{ type: ip-address, address: 10.1.0.9 }';
+        /// The resource's definition, as in a lab file: '{ type: ip-address, address: 10.10.1.9 }';
         /// for a role, its resources by name
         r#as: Option<String>,
     },

@@ -30,7 +30,7 @@ pub(super) fn request(action: Action, wait: Option<u32>) -> Result<Request, &'st
 
 /// Returns the lab file step that creates a role or resource. A step is used instead of an
 /// operation, because `definition` is in lab file syntax.
-fn creation(what: &str, definition: Option<String>) -> Result<String, &'static str> {
+pub(crate) fn creation(what: &str, definition: Option<String>) -> Result<String, &'static str> {
     let name = serde_json::json!(what);
     match (is_resource(what), definition) {
         (true, None) => Err("what is the resource? add '{ type: ... }'"),
