@@ -181,7 +181,9 @@ internal sealed class ExpectationResult(JsonNode json)
     internal string Text => (string)Json["text"];
     internal Outcome Verdict => OutcomeLabels.Read(Json["verdict"]).Value;
     internal double TookMs => (double)Json["took_ms"];
+    internal bool AwaitedSettling => (bool?)Json["awaited_settling"] ?? false;
     internal string Detail => (string)Json["detail"];
+    internal double? TrueAfterMs => (double?)Json["true_after_ms"];
 }
 
 internal sealed class FaultDomain(JsonNode json)
@@ -1299,6 +1301,13 @@ internal sealed class Request(JsonNode json)
         new(new JsonObject
         {
             ["do"] = "readiness",
+        });
+
+    internal static Request Recovery(string node = default) =>
+        new(new JsonObject
+        {
+            ["do"] = "recovery",
+            ["node"] = node,
         });
 
     internal static Request Events(bool follow = default) =>
