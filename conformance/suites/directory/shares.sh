@@ -7,7 +7,7 @@
 #
 # Everything happens in network namespaces of its own, on loopback. Needs unshare, ip and smbclient
 # (Debian: smbclient), for tickets kinit and kvno (krb5-user); Samba's side needs smbd (Debian:
-# samba) and root. The clustered share needs root, /dev/net/tun and `scripts/install-tools smb-python`.
+# samba) and root. The clustered share needs root, /dev/net/tun and the tool smb-python.
 # Exit code: 0 when everything that ran against ours went as it should, 1 otherwise, 77 when it
 # cannot run.
 # shellcheck disable=SC2086 # $subjects is a list.
@@ -272,7 +272,8 @@ on_pc() { "$program" exec pc -- timeout 60 "$@"; }
 as() {
     user=$1 commands=$2
     shift 2
-    on_pc smbclient -s /dev/null --use-kerberos=off -U "$user" //10.20.1.101/data -c "$commands" "$@"
+    on_pc smbclient -s /dev/null --use-kerberos=off -U "$user" //10.20.1.101/data \
+        -c "$commands" "$@"
 }
 
 # library NAME write|read PASSWORD
