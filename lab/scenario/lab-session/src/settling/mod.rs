@@ -115,6 +115,7 @@ impl Settling {
         // A reaction can leave a failure behind, such as a guest that is off under an online
         // resource.
         let is_undetected = undetected.is_some()
+            || has_unnoticed_loss(world)
             || world.outside.products().has_waiting_guest()
             || self.failures.is_any_pending(world, active_until);
         let timers = [
@@ -284,6 +285,18 @@ fn postponed(wait: Range<Timestamp>, world: &dyn Backend) -> Timestamp {
 pub(crate) fn is_regrouping(world: &dyn Backend) -> bool {
     let mut snapshots = live_snapshots(world);
     snapshots.any(|it| it.state != NodeState::Joining && !is_active(it))
+}
+
+/// Returns whether a member still has a node in its view whose service does not run. A real process
+/// can stand still for longer than the detection time without a delay being measured.
+fn has_unnoticed_loss(world: &dyn Backend) -> bool {
+    if world.info.is_simulated {
+        return false;
+    }
+    let running = world.those(|it| it.powered && it.runs);
+    let members = live_snapshots(world).filter(|it| is_active(it));
+    let mut views = members.filter_map(|it| it.view);
+    views.any(|(_, view)| !view.is_subset(running))
 }
 
 /// Returns whether the cluster waits for an isolated node that still owns a virtual machine.
