@@ -355,7 +355,8 @@ impl Watch {
         };
         let is_broken = has_held && self.expectation.timing.always;
         let is_due = now >= self.overtime_until.unwrap_or(self.first_by()) && !self.is_running();
-        if is_due && !has_held && self.takes_overtime(testbed.target) {
+        // Also for a claim that has held: a delay may have put off the cluster's reaction.
+        if is_due && !is_broken && self.takes_overtime(testbed.target) {
             return None;
         }
         let is_over = is_broken || is_due;
