@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use admin_api::{Kind, ObjectEntry, Operation, Refusal, Response};
 use base::Timestamp;
+use base::code::NO_QUORUM;
 use lab_backend::requests;
 use lab_session::operation::{Outcome, Underway};
 use lab_session::session::{self, Unfit};
@@ -17,6 +18,9 @@ use super::watch::Watch;
 
 /// How long the cluster may take to answer.
 const TIMEOUT: Duration = Duration::from_secs(90);
+
+const IN_DOUBT: &str = "the cluster has regrouped or lost quorum during the request, which may be \
+                        done all the same; look before you repeat it";
 
 /// The reason why a request did not reach the cluster.
 #[derive(Debug)]
@@ -179,7 +183,11 @@ fn response(reply: &AdminReply) -> Response {
             definite,
         } => Response::Refused {
             refusal: Refusal {
-                reason: reason.clone(),
+                // The cluster's own words would only say to try again.
+                reason: match *code == NO_QUORUM && !definite {
+                    true => IN_DOUBT.to_owned(),
+                    false => reason.clone(),
+                },
                 code: Some(*code),
                 uncertain: !definite,
             },
@@ -316,6 +324,21 @@ cluster:
                 panic!("the move has succeeded after {fault}");
             };
             assert_eq!(why.uncertain, is_lost, "{fault}: {why}");
+        }
+    }
+
+    #[test]
+    fn only_a_request_that_had_no_effect_is_to_be_tried_again() {
+        for definite in [true, false] {
+            let reply = AdminReply::Refused {
+                code: NO_QUORUM,
+                reason: "try again".to_owned(),
+                definite,
+            };
+            let Response::Refused { refusal } = super::response(&reply) else {
+                panic!("not refused");
+            };
+            assert_eq!(refusal.reason.contains("may be done"), !definite);
         }
     }
 
