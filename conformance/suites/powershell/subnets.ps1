@@ -16,6 +16,10 @@ it 'gets no answer from an offline address, nor from the name of an offline role
     $null = Start-ClusterGroup web
     same "$online $offline" 'True False False False'
 }
+it 'gets no answer from a name or an address that no machine has' {
+    (same (answers 10.91.1.77, nosuch 3>$null) 'False False') -and
+    (ping -n 1 10.91.1.77) -match 'No machine' -and $LASTEXITCODE -eq 1
+}
 it 'gets an answer from a machine that is no node, until that is off' {
     $address = (Resolve-DnsName pc).IPAddress
     $running = (answers pc, $address), (Test-NetConnection pc).PingSucceeded

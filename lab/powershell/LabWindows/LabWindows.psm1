@@ -67,7 +67,7 @@ function Stop-Computer {
     }
 }
 
-# No packet reaches a node. Other computers are left to PowerShell's own cmdlet.
+# It sends no packets, because a real computer may have an address of the lab's subnets.
 function Test-Connection {
     [CmdletBinding()]
     param(
@@ -79,15 +79,12 @@ function Test-Connection {
         . $InheritPreferences
         foreach ($computer in $TargetName) {
             $ping = [WindowsPrograms]::Ping($computer)
-            if (-not $ping) {
-                $PSBoundParameters['TargetName'] = $computer
-                Microsoft.PowerShell.Management\Test-Connection @PSBoundParameters
-                continue
-            }
+            if (-not $ping) { Write-Warning "No machine of a lab answers at $computer" }
             if ($BufferSize -or $Delay -or $TimeoutSeconds) {
                 Write-Verbose 'No packets are sent to a node of a lab.'
             }
-            if ($Quiet) { $ping.Item2 } elseif ($ping.Item2) {
+            $answers = $ping -and $ping.Item2
+            if ($Quiet) { $answers } elseif ($answers) {
                 , [pscustomobject]@{
                     Address = $computer; IPV4Address = [ipaddress]$ping.Item1; Status = 'Success'
                     StatusCode = 0; ResponseTime = 0; Latency = 0
@@ -125,7 +122,8 @@ function ping {
     $target = $args.Where({ "$_" -notmatch '^([-/].*|\d+)$' }, 'First')[0]
     $ping = if ($target) { [WindowsPrograms]::Ping($target) }
     if (-not $ping) {
-        return & (Get-Command ping -CommandType Application -TotalCount 1 -ErrorAction Stop) @args
+        $global:LASTEXITCODE = 1
+        return "No machine of a lab answers at $target"
     }
     "Pinging $target [$($ping.Item1)] with 32 bytes of data:"
     $ping.Item2 ? "Reply from $($ping.Item1): bytes=32 time<1ms TTL=128" : 'Request timed out.'
