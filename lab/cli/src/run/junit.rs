@@ -36,7 +36,9 @@ pub(crate) fn of_suites(
         suite.add_test_cases(cases.into_iter().map(|it| test_case(it, &name)));
         report.add_test_suite(suite);
     }
-    Ok(report.to_string()? + "\n")
+    // XML has no way to write these two, and the library removes only the control characters.
+    let forbidden = ['\u{fffe}', '\u{ffff}'];
+    Ok(report.to_string()?.replace(forbidden, "\u{fffd}") + "\n")
 }
 
 /// Converts a case. Its class name, by which JUnit viewers group cases, is the lab's name.
@@ -81,5 +83,13 @@ mod tests {
             let xml = of_cases(TestSuite::new("lab"), vec![case]).unwrap();
             assert!(xml.contains(&format!(">1 &lt; 2</{element}>")), "{xml}");
         }
+    }
+
+    #[test]
+    fn binary_output_leaves_the_document_well_formed() {
+        let output = Some("a\0\u{fffe}\u{ffff}".to_owned());
+        let case = of_run("step".to_owned(), Verdict::Failed, output);
+        let xml = of_cases(TestSuite::new("lab"), vec![case]).unwrap();
+        assert!(xml.contains(">a\u{fffd}\u{fffd}</failure>"), "{xml}");
     }
 }
