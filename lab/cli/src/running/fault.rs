@@ -161,6 +161,7 @@ impl Heal {
             Ok(folder) => folder,
             Err(exit) => return Ok(exit),
         };
+        output::error("waiting until the nodes and roles are back");
         let request = Request::Recovery { node: self.node };
         let pending = requests::await_readiness(&folder, &request, self.timeout)?;
         anyhow::ensure!(
