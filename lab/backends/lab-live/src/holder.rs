@@ -47,7 +47,10 @@ impl Holder {
         self.0.stdin = None;
         let errors = self.0.stderr.take().map(std::io::read_to_string);
         let errors = errors.and_then(Result::ok).unwrap_or_default();
-        errors.trim_end().to_owned()
+        match errors.trim_end() {
+            "" => "its first process has ended without a message, as if it was killed".to_owned(),
+            errors => errors.to_owned(),
+        }
     }
 }
 

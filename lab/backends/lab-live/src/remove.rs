@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use admin_server::access::{self, Folder};
 use rhs::family;
+use rustix::process::Pid;
 
 use crate::client::is_kept;
 use crate::kept::{self, Kept, Record, State};
@@ -222,18 +223,29 @@ fn stays_elsewhere(folder: &LabFolder) -> bool {
 const LOOKS_MAX: u32 = 7;
 const LOOK_PAUSE: Duration = Duration::from_millis(25);
 
-/// Returns whether a process of the lab has an argument with a path in an existing folder named
-/// after the lab. For a lab that has no folder below this root, that folder is below another root.
+/// Returns whether a process of the lab leads to an existing folder named after the lab. For a lab
+/// that has no folder below this root, that folder is below another root.
 fn is_elsewhere(folder: &LabFolder) -> bool {
+    let is_in_folder = |path: PathBuf| {
+        let mut ancestors = path.ancestors();
+        let below = ancestors.find(|it| it.ends_with(folder.uid().as_str()));
+        below.is_some_and(|it| it.exists())
+    };
     let members = family::members(family::LAB, folder.uid().as_str());
     members.into_iter().any(|pid| {
-        let words = family::arguments(pid).unwrap_or_default();
-        words.iter().any(|word| {
-            let path = Path::new(word);
-            let below = path
-                .ancestors()
-                .find(|it| it.ends_with(folder.uid().as_str()));
-            below.is_some_and(|it| it.exists())
-        })
+        let arguments = family::arguments(pid).unwrap_or_default();
+        // The first processes of a lab name no path, but the daemon that has started them holds
+        // the lock in the folder.
+        let mut paths = arguments.into_iter().map(PathBuf::from);
+        paths.any(is_in_folder) || files_of_parent(pid).any(is_in_folder)
     })
+}
+
+/// Iterates over the files that the parent of a process has open.
+fn files_of_parent(pid: Pid) -> impl Iterator<Item = PathBuf> {
+    let process = platform::process::describe(pid.as_raw_pid().cast_unsigned());
+    let parent = process.ok().flatten().map(|it| it.parent);
+    let files = parent.and_then(|it| fs::read_dir(format!("/proc/{it}/fd")).ok());
+    let files = files.into_iter().flatten().flatten();
+    files.filter_map(|it| fs::read_link(it.path()).ok())
 }

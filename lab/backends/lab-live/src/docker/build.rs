@@ -10,12 +10,12 @@ use lab_file::model::Build;
 use super::engine::Engine;
 use crate::hash::hash;
 use crate::requirements::find_program;
-use crate::{LabError, LabFolder, binds};
+use crate::{LabError, binds};
 
 /// Builds an image and returns its name. The engine's cache makes that fast if nothing has changed.
 pub(super) fn build(
     engine: &Engine,
-    lab: Option<&LabFolder>,
+    lab: Option<&crate::Uid>,
     name: &str,
     build: &Build,
     file_directory: Option<&Path>,
@@ -62,13 +62,9 @@ pub(super) fn build(
             false => command.arg(format!("--build-arg={name}")).env(name, value),
         };
     }
-    if let Some(lab) = lab {
-        command.env(rhs::family::LAB, lab.uid().as_str());
-        // A `gc` with another state folder spares a lab only if a process names a path in it.
-        command.arg("--iidfile").arg(lab.sockets().join("built"));
-    }
     match command
         .arg(&context)
+        .envs(lab.map(|it| (rhs::family::LAB, it.as_str())))
         .stdin(Stdio::null())
         .stdout(io::stderr())
         .status()

@@ -12,7 +12,7 @@ use super::kept::{self, Origin, Origins};
 use super::{Docker, IMAGE_LABEL, build, image_ledger, pull};
 use crate::ledger::{Ledger, LedgerEntry};
 use crate::wanted::Wanted;
-use crate::{LabError, LabFolder};
+use crate::{LabError, LabFolder, Uid};
 
 impl Docker {
     /// Returns the name of the default image, without hashing the program again if it is unchanged.
@@ -68,7 +68,7 @@ impl Docker {
         let new = Vec::from_iter(wanted.iter().filter(|it| !origins.contains_key(&it.name)));
         let mut finder = Finder {
             engine: &self.engine,
-            lab: Some(lab),
+            lab: Some(lab.uid()),
             file_directory: self.docker_options.file_directory.as_deref(),
             progress: self.docker_options.progress,
             found: BTreeMap::new(),
@@ -93,7 +93,7 @@ impl Docker {
 pub(super) struct Finder<'a> {
     pub(super) engine: &'a Engine,
     /// The lab with which a build ends. That of an update must outlast a lab that is stopping.
-    pub(super) lab: Option<&'a LabFolder>,
+    pub(super) lab: Option<&'a Uid>,
     /// The base of relative paths in the lab file.
     pub(super) file_directory: Option<&'a Path>,
     pub(super) progress: fn(&str),

@@ -129,3 +129,20 @@ storage:";
     assert_eq!(bench.json(&["gc"])["failed_starts"], 1);
     assert!(!bench.root().exists());
 }
+
+#[test]
+fn gc_spares_the_first_process_of_a_lab_in_another_state_folder() {
+    let bench = Bench::new("local");
+    let uid = format!("{:026}", std::process::id());
+    let folder = bench.file("other").join(&uid);
+    fs::create_dir_all(&folder).unwrap();
+    // This process stands for the daemon.
+    let _lock = fs::File::create(folder.join("lock")).unwrap();
+    let mut first = Command::new("sleep");
+    let mut first = first.arg("60").env("LOOKSALIVE_LAB", uid).spawn().unwrap();
+    bench.json(&["gc"]);
+    let ended = first.try_wait().unwrap();
+    first.kill().unwrap();
+    first.wait().unwrap();
+    assert_eq!(ended, None);
+}
