@@ -21,10 +21,12 @@ pub struct Found {
 }
 
 impl Found {
-    /// Returns whether `wanted` is the lab's name or the beginning of its id.
+    /// Returns whether `wanted` is the lab's name or the beginning of its id. An empty word, which
+    /// a script has after a failed `up`, names no lab.
     #[must_use]
     pub fn is_named(&self, wanted: &str) -> bool {
-        self.name == wanted || self.folder.uid().as_str().starts_with(wanted)
+        let id = self.folder.uid().as_str();
+        !wanted.is_empty() && (self.name == wanted || id.starts_with(wanted))
     }
 }
 

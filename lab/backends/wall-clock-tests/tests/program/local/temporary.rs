@@ -105,6 +105,7 @@ fn a_temporary_lab_shares_nothing_with_the_others_of_its_file() {
         errors(&bench, &["down", uid], 0);
         assert!(bench.file("out").join(uid).join("events.ndjson").exists());
     }
+    errors(&bench, &["down", ""], 64);
     assert_eq!(bench.json(&["inspect"])["uid"], kept["uid"]);
 }
 
