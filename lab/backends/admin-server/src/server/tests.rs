@@ -104,6 +104,20 @@ fn an_expectation_waits_for_the_node_that_a_repair_brings_back() {
 }
 
 #[test]
+fn an_expectation_waits_for_nodes_that_form_a_second_cluster_beside_a_forced_one() {
+    let mut lab = Lab::up();
+    lab.fault(SPLIT);
+    lab.fault("{ node: [n2, n3], do: power-off }");
+    lab.run(120);
+    let step = "{ do: start, node: n1, force-quorum: true }".to_owned();
+    lab.ask(Request::Step { step });
+    lab.run(300);
+    lab.fault("{ node: [n2, n3], do: power-on }");
+    let result = lab.expect("{ cluster: not-quorate, where: [n2, n3], within: 1s }");
+    assert_eq!(result.verdict, Outcome::Failed);
+}
+
+#[test]
 fn a_command_that_the_backend_cannot_run_is_inconclusive() {
     let mut lab = Lab::up();
     let command = lab.expect("{ exec: 'true', node: n1 }");

@@ -78,6 +78,8 @@ pub(crate) struct Settling {
     /// The nodes that a fault has killed and that have not joined since, with that fault. The
     /// repair of another fault does not bring them back.
     killed: BTreeMap<NodeId, FaultId>,
+    /// Whether quorum has ever been forced, after which the other nodes may form a second cluster.
+    was_forced: bool,
     follows_repair: bool,
     /// The end of the latest activity, or of a wait that a node has announced.
     active_until: Timestamp,
@@ -213,7 +215,10 @@ impl Settling {
                 Some(Duration::ZERO)
             }
             EntryKind::World(_) => None,
-            EntryKind::Notice(_, notice) => activity(notice),
+            EntryKind::Notice(_, notice) => {
+                self.was_forced |= matches!(notice, Notice::QuorumForced { .. });
+                activity(notice)
+            }
         };
         if let Some(wait) = wait {
             self.extend(entry.at + wait, world);
@@ -251,6 +256,7 @@ impl Settling {
         let machines = world.machines.iter();
         let observer = Observer::of(world);
         let members = members(world);
+        let may_form = members.is_empty() || self.was_forced;
         let absent = machines.filter(|it| {
             let reaches = |member: NodeId| world.networks.exchange(it.id.into(), member.into());
             let is_kept_out = observer.node(it.id).is_kept_out();
@@ -263,7 +269,7 @@ impl Settling {
                 && !self.killed.contains_key(&it.id)
                 && !is_kept_out
                 // Another fault may still keep it from the cluster.
-                && (members.is_empty() || members.iter().any(reaches))
+                && (may_form || members.iter().any(reaches))
         });
         let start = absent.map(|it| it.service_restart).max()?;
         Some(repaired_at + world.plan.times.boot + start + JOIN_TIME)
