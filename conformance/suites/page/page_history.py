@@ -86,6 +86,8 @@ def a_rewind_shows_the_past_and_acts_there(suite: Suite) -> None:
         use(page, "nodes", "n2", "Pause > Do not drain")
         check(page.texts("#history li button") == ["0:02"], page.texts("#history li"))
         page.sees("#note", "takes back 3 later actions")
+        # The drawing follows the note a frame later, and may move the button under the click.
+        page.settle()
         page.click("[data-key=undo]")
         check(page.count("#history li") == 3, "the later actions are lost")
 
